@@ -30,8 +30,8 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
     public async Task<bool> HasIngressNodesAsync(CancellationToken cancel) =>
         await ListAsync("api/v1/nodes", LoadBalancers.IngressLabel, cancel) is not { Count: 0 };
 
-    public async Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel) =>
-        await ListAsync($"apis/apps/v1/{ServedKinds.Of(kind)!.Plural}", ObjectMeta.ApplicationName, cancel) ?? [];
+    public async Task<IEnumerable<JsonNode?>?> WorkloadsAsync(string kind, CancellationToken cancel) =>
+        await ListAsync($"apis/apps/v1/{ServedKinds.Of(kind)!.Plural}", ObjectMeta.ApplicationName, cancel);
 
     /// <summary>Null if the user may not list them.</summary>
     async Task<JsonArray?> ListAsync(string collection, string label, CancellationToken cancel)

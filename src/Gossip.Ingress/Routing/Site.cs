@@ -30,6 +30,8 @@ sealed record Site(string Ingress, IngressOptions Options, ServiceRef Service)
 
     public bool IsExact { get; private init; }
 
+    bool IsTextPrefix { get; init; }
+
     /// <summary>Null for a literal path.</summary>
     public Regex? Pattern { get; private init; }
 
@@ -47,6 +49,8 @@ sealed record Site(string Ingress, IngressOptions Options, ServiceRef Service)
             return this with { Path = text, Pattern = IngressOptions.TryCompile(text) ?? IngressOptions.TryCompile(LiteralStart(text)) };
         var isExact = path.Below("pathType").AsText() == "Exact";
         text = Uri.UnescapeDataString(text);
+        if (Options.HasTextPrefixes && path.Below("pathType").AsText() == "ImplementationSpecific")
+            return this with { Path = text, IsTextPrefix = true };
         return this with { Path = isExact || text.TrimEnd('/').Length == 0 ? text : text.TrimEnd('/'), IsExact = isExact };
     }
 
@@ -55,7 +59,7 @@ sealed record Site(string Ingress, IngressOptions Options, ServiceRef Service)
     public bool Has(string path) => Pattern?.IsMatch(path) ?? (IsExact
         ? path == Path
         : path.StartsWith(Path, StringComparison.Ordinal)
-            && (Path.EndsWith('/') || path.Length == Path.Length || path[Path.Length] == '/'));
+            && (IsTextPrefix || Path.EndsWith('/') || path.Length == Path.Length || path[Path.Length] == '/'));
 
     public bool HasPathOf(Site other) =>
         IsExact == other.IsExact && (IsExact ? Path == other.Path : Path.TrimEnd('/') == other.Path.TrimEnd('/'));

@@ -33,6 +33,7 @@ sealed class IngressOptions
         Headers = [.. HeaderSnippet.Read(read, "server-snippet"), .. HeaderSnippet.Read(read, "configuration-snippet")];
         RedirectsWww = read.Flag("from-to-www-redirect");
         string Own(string key) => ingress.Below("metadata", "annotations", key).AsText();
+        HasTextPrefixes = Own(SiteAnnotations.TextPrefix) == "true";
         HasOptionalTls = Own(SiteAnnotations.OptionalTls) == "true";
         StrippedPrefixes = Own(SiteAnnotations.StripPrefix)
             .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
@@ -82,6 +83,9 @@ sealed class IngressOptions
 
     /// <summary>More names for its hosts.</summary>
     public string[] Aliases { get; }
+
+    /// <inheritdoc cref="SiteAnnotations.TextPrefix"/>
+    public bool HasTextPrefixes { get; }
 
     /// <inheritdoc cref="SiteAnnotations.OptionalTls"/>
     public bool HasOptionalTls { get; }

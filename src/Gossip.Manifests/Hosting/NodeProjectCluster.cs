@@ -18,7 +18,7 @@ sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectC
     public async Task<bool> HasIngressNodesAsync(CancellationToken cancel) =>
         (await node.LookAsync(cancel)).Nodes.Any(one => one.Member.Card.Labels[LoadBalancers.IngressLabel] is not null);
 
-    public async Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel) =>
+    public async Task<IEnumerable<JsonNode?>?> WorkloadsAsync(string kind, CancellationToken cancel) =>
         (await node.LookAsync(cancel)).ObjectIndex.OfKind(kind)
         .Select(held => DocumentFields.ToJson(held.Name, held.ApiVersion, held.Fields));
 

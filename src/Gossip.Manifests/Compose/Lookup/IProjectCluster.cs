@@ -15,8 +15,8 @@ interface IProjectCluster
     /// <summary>Also true if the caller may not find out.</summary>
     Task<bool> HasIngressNodesAsync(CancellationToken cancel);
 
-    /// <summary>The workloads of a kind, in all namespaces. None if the caller may not list those.</summary>
-    Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel);
+    /// <summary>The workloads of a kind, in all namespaces. Null if the caller may not list those.</summary>
+    Task<IEnumerable<JsonNode?>?> WorkloadsAsync(string kind, CancellationToken cancel);
 
     /// <exception cref="ImageUnavailable">Says why the image cannot be read.</exception>
     Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel);

@@ -83,6 +83,9 @@ sealed class ProjectFacts
     /// <summary>Those of <see cref="ProjectNeeds.ProxyNetworks"/> on which a Traefik runs.</summary>
     public HashSet<string> ProxyNetworks { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Those on which one might run, as far as the user may see.</summary>
+    public HashSet<string> UnseenNetworks { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Also true if it is not known.</summary>
     public bool HasIngressNodes { get; set; } = true;
 

@@ -66,11 +66,19 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         facts.HasIngressNodes = await cluster.HasIngressNodesAsync(cancel);
         if (needs.ProxyNetworks.Count == 0) return;
         // Workloads count, and not pods, so that a proxy which is stopped for a while does not hand its sites over.
-        var workloads = (await cluster.WorkloadsAsync("Deployment", cancel)).Concat(await cluster.WorkloadsAsync("DaemonSet", cancel));
-        foreach (var template in workloads.Select(workload => workload.Below("spec", "template")))
+        var deployments = await cluster.WorkloadsAsync("Deployment", cancel);
+        if (deployments is null || await cluster.WorkloadsAsync("DaemonSet", cancel) is not { } daemons)
         {
-            var images = (template.Below("spec", "containers") as JsonArray ?? []).Select(container => container.Below("image").AsText());
-            if (!images.Any(ProjectSites.IsTraefik)) continue;
+            var knownFree = facts.Record?.GetValueOrDefault(ProjectSites.FreeNetworksKey)?.Split(',') ?? [];
+            facts.UnseenNetworks.UnionWith(needs.ProxyNetworks.Except(knownFree));
+            return;
+        }
+        static IEnumerable<JsonNode?> Items(JsonNode? list) => list as JsonArray ?? [];
+        foreach (var template in deployments.Concat(daemons).Select(workload => workload.Below("spec", "template")))
+        {
+            var runsTraefik = Items(template.Below("spec", "containers")).Any(container => ProjectSites.IsTraefik(
+                container.Below("image").AsText(), Items(container.Below("args")).Select(word => word.AsText())));
+            if (!runsTraefik) continue;
             facts.ProxyNetworks.UnionWith(
                 needs.ProxyNetworks.Where(network => template.Below("metadata", "labels", Networks.LabelPrefix + network) is not null));
         }

@@ -10,6 +10,9 @@ sealed class ProjectSites
     /// <summary>In the inventory's record. Without it, the project was applied by a release that published no sites.</summary>
     public const string RecordKey = "publishes-sites";
 
+    /// <summary>In the record: the shared networks that had no Traefik, for a later user who may not check that.</summary>
+    public const string FreeNetworksKey = "networks-without-proxy";
+
     readonly Target target;
     readonly Diagnostics diagnostics;
 
@@ -33,7 +36,8 @@ sealed class ProjectSites
         // Whether the labels are Gossip's to read depends on the cluster, and their port may depend on the image.
         if (target.Context.AwaitsFacts) return;
         All.AddRange(target.Services.SelectMany(service => UncloudPorts.SitesOf(service, diagnostics)));
-        All.AddRange(FromLabels(labelled.Where(service => !IsServedByOwnProxy(service)), images));
+        All.AddRange(FromLabels(labelled.Where(service => !MayHaveOwnProxy(service)), images));
+        RecordFreeNetworks();
         Check();
     }
 
@@ -52,12 +56,28 @@ sealed class ProjectSites
         return name.Length <= MaxLength ? name : ObjectMeta.HashOf(host);
     }
 
-    public static bool IsTraefik(string image) => image.Split('@')[0].Split('/')[^1].Split(':')[0] == "traefik";
+    public static bool IsTraefik(string image, IEnumerable<string> arguments) =>
+        image.Split('@')[0].Split('/')[^1].Split(':')[0] == "traefik"
+        || arguments.Any(word => word.StartsWith("--providers.", StringComparison.OrdinalIgnoreCase));
 
-    static bool RunsTraefik(Entry service) => IsTraefik(service["image"].Text ?? "")
-        || service["command"].Texts.Any(word => word.StartsWith("--providers.", StringComparison.OrdinalIgnoreCase));
+    static bool RunsTraefik(Entry service) => IsTraefik(service["image"].Text ?? "", service["command"].Texts);
 
-    bool IsServedByOwnProxy(Service service) => target.Context.Facts?.ProxyNetworks.Overlaps(Networks.SharedOf(service)) == true;
+    bool MayHaveOwnProxy(Service service)
+    {
+        if (target.Context.Facts is not { } facts) return false;
+        if (Networks.SharedOf(service).FirstOrDefault(facts.UnseenNetworks.Contains) is not { } unseen)
+            return facts.ProxyNetworks.Overlaps(Networks.SharedOf(service));
+        diagnostics.Warn(service.Entry, "has Traefik labels that are not published, because you may not see whether a Traefik on the "
+            + $"network {unseen} serves them: use x-ports, leave that network, or have an administrator apply this once");
+        return true;
+    }
+
+    void RecordFreeNetworks()
+    {
+        if (target.Context.Facts is not { } facts) return;
+        var free = Json.Joined(target.Needs.ProxyNetworks.Except(facts.ProxyNetworks).Except(facts.UnseenNetworks));
+        if (free is not null) target.Application.Record[FreeNetworksKey] = free;
+    }
 
     List<Site> FromLabels(IEnumerable<Service> services, ServiceImages images)
     {

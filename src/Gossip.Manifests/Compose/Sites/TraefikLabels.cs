@@ -72,7 +72,12 @@ sealed class TraefikLabels
             var problem = label.Words switch
             {
                 ["http", "routers" or "services" or "middlewares", _, _, ..] => null,
-                ["http" or "routers" or "middlewares", ..] => "is not a label of a router, a service or a middleware: check its spelling",
+                ["http" or "https" or "routers" or "middlewares" or "enabled", ..] => "is not a label of Traefik: check its spelling",
+                [.., "frontend", "auth" or "whitelist", _] or [.., "frontend", "auth", _, _] when hasRouters =>
+                    "is a restriction of Traefik 1, and the site would be served without it: remove it, or the router",
+                ["constraint-label" or "constraint" or "tags"]
+                    when hasRouters && !label.Text.Contains("public", StringComparison.Ordinal) =>
+                    "chooses a Traefik that may be private, and the Ingress is public: remove it, or set traefik.enable=false",
                 ["tcp" or "udp", "routers", _, "rule" or "entrypoints"] => "is not supported, because an Ingress carries only HTTP: "
                     + "remove this router, and publish the port under 'ports'",
                 [.., "frontend", "rule"] when !hasRouters => "is a label of Traefik 1: write traefik.http.routers.NAME.rule, or x-ports",

@@ -16,8 +16,12 @@ sealed class TraefikRouters(TraefikLabels labels, ServiceImages images, Diagnost
         Router[] routers = [.. labels.Routers.Select(Read).OfType<Router>()];
         // A plain router beside one with TLS is there to redirect, which the Ingress does by itself.
         var secured = routers.Where(router => router.Scheme != SiteScheme.Http).SelectMany(router => router.Routes).ToHashSet();
-        var needed = routers.Select(router =>
-            router.Scheme == SiteScheme.Http ? router with { Routes = [.. router.Routes.Except(secured)] } : router);
+        // Its middlewares may instead protect plain HTTP, so the other one must then never serve that.
+        var guarded = routers.Where(router => router.Scheme == SiteScheme.Http && router.Labels["middlewares"] is not null)
+            .SelectMany(router => router.Routes).ToHashSet();
+        var needed = routers.Select(router => router.Scheme == SiteScheme.Http
+            ? router with { Routes = [.. router.Routes.Except(secured)] }
+            : router with { Scheme = guarded.Overlaps(router.Routes) ? SiteScheme.Https : router.Scheme });
         return [.. needed.Where(router => router.Routes.Length > 0).Select(ToSite).OfType<Site>()];
     }
 

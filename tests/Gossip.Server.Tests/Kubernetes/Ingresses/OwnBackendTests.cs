@@ -86,12 +86,24 @@ public sealed class OwnBackendTests
     {
         await using var rig = await IngressRig.StartAsync();
         await rig.ServeAsync("web");
-        await rig.RouteAsync("/api", "web", "use-regex=true", "gossip.dev/strip-prefix=/api");
+        await rig.RouteAsync("/api", "web", "gossip.dev/text-prefix=true", "gossip.dev/strip-prefix=/api");
 
         var response = await rig.SendAsync(target);
 
         Assert.Contains(expected, response);
         Assert.Equal(expected.StartsWith("GET"), response.Contains("X-Forwarded-Prefix: /api\n"));
+    }
+
+    [Fact]
+    public async Task A_text_prefix_matches_as_Traefiks_does()
+    {
+        await using var rig = await IngressRig.StartAsync();
+        await rig.ServeAsync("web");
+        await rig.RouteAsync("/ws", "web", "gossip.dev/text-prefix=true");
+        await rig.RouteAsync("/hook/", "web", "gossip.dev/text-prefix=true");
+
+        foreach (var (path, status) in new[] { ("/ws2", "200"), ("/WS", "404"), ("/hook/a", "200"), ("/hook", "404") })
+            Assert.Equal((path, status), (path, await rig.StatusAsync(path)));
     }
 
     [Theory]

@@ -118,6 +118,9 @@ public sealed class ComposeSiteTests
     [InlineData($"{Router}web.middlewares=m", $"{Middleware}m.headers.customRequestHeaders.A=$$host", "cannot apply")]
     [InlineData($"{Router}web.middleware=m", "a=b", "check its spelling")]
     [InlineData("traefik.http.router.web.middlewares=m", "a=b", "check its spelling")]
+    [InlineData("traefik.https.routers.web.middlewares=m", "a=b", "check its spelling")]
+    [InlineData("traefik.frontend.auth.basic=ann:hash", "a=b", "restriction of Traefik 1")]
+    [InlineData("traefik.constraint-label=traefik-internal", "a=b", "may be private")]
     [InlineData($"{Router}wbe.middlewares=m", "a=b", "has no rule")]
     [InlineData($"{Router}web.tls.options=clients@file", "a=b", "asks for tls.options")]
     [InlineData($"{Router}web.entrypoints=vpn", "a=b", "may be private")]
@@ -136,6 +139,31 @@ public sealed class ComposeSiteTests
     public void A_path_that_Traefik_closes_by_a_longer_rule_is_not_opened() => Assert.Contains("lower priority", Assert.Single(Web(Labels(
         $"{Shop} || Host(`www.shop.example`) || Host(`shop.test`)", Port, $"{Router}web.middlewares=ip",
         $"{Middleware}ip.ipallowlist.sourcerange=10.0.0.0/8", $"{Router}open.rule=Host(`shop.example`) && PathPrefix(`/a`)")).Errors));
+
+    [Fact]
+    public void A_plain_router_with_a_middleware_is_never_replaced_by_an_open_one_over_plain_HTTP()
+    {
+        var ingress = Assert.Single(Ingresses(Web(Labels(
+            Shop, Port, $"{Router}plain.rule=Host(`shop.example`)", $"{Router}plain.entrypoints=web",
+            $"{Router}plain.middlewares=login"))));
+
+        Assert.Equal((true, false), (ingress.At("spec/tls") != "", new IngressOptions(ingress, "app").HasOptionalTls));
+    }
+
+    [Fact]
+    public async Task A_user_who_cannot_see_a_shared_networks_proxy_publishes_only_what_was_checked_before()
+    {
+        var web = $"web: {{image: plain, networks: [proxy], {Labels(Shop, Port)}}}";
+        var cluster = new FakeProjectCluster { Rest = "networks: {proxy: {external: true}}", ShowsOthers = false };
+        var blind = await cluster.ApplyAsync(web);
+        cluster.ShowsOthers = true;
+        await cluster.ApplyAsync(web);
+        cluster.ShowsOthers = false;
+
+        Assert.Empty(Ingresses(blind));
+        Assert.Contains("you may not see", Assert.Single(blind.Warnings));
+        Assert.Single(Ingresses(await cluster.ApplyAsync(web)));
+    }
 
     [Fact]
     public void A_Caddy_configuration_is_never_dropped_silently()
@@ -172,8 +200,9 @@ public sealed class ComposeSiteTests
             Port, $"{Router}open.rule=Host(`shop.example`) && PathPrefix(`/pub`)", Shop, $"{Router}web.middlewares=ip",
             $"{Middleware}ip.ipallowlist.sourcerange=10.0.0.0/8")));
 
-        Assert.Equal(["'web.web' 'Prefix'", "'web.open' 'Prefix'"],
+        Assert.Equal(["'web.web' 'Prefix'", "'web.open' 'ImplementationSpecific'"],
             ingresses.Select(root => $"{root.At("metadata/name")} {root.At("spec/rules/0/http/paths/0/pathType")}"));
+        Assert.True(new IngressOptions(ingresses[1], "app").HasTextPrefixes);
     }
 
     [Fact]
@@ -183,7 +212,8 @@ public sealed class ComposeSiteTests
         var cluster = new FakeProjectCluster { Rest = "networks: {proxy: {external: true}}" };
         var beside = await cluster.ApplyAsync($"{web}, proxy: {{image: 'docker.io/traefik:v3'}}");
         var switchedOff = await cluster.ApplyAsync($"{web}, proxy: {{image: traefik, profiles: [edge]}}");
-        cluster.Others.AddRange(Convert($"services: {{t: {{image: 'traefik:v3', scale: 0, networks: [proxy]}}}}\n{cluster.Rest}").Objects);
+        cluster.Others.AddRange(
+            Convert($"services: {{t: {{image: edge, command: --providers.swarm, scale: 0, networks: [proxy]}}}}\n{cluster.Rest}").Objects);
         var elsewhere = await cluster.ApplyAsync(web);
 
         Assert.Equal(("", "", ""), (Sites(beside), Sites(switchedOff), Sites(elsewhere)));

@@ -37,6 +37,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     /// <summary>The objects of other projects.</summary>
     public List<JsonObject> Others { get; } = [];
 
+    public bool ShowsOthers { get; set; } = true;
+
     public IObjectStore Store => this;
 
     public TimeProvider Time => TimeProvider.System;
@@ -75,8 +77,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public Task<bool> HasIngressNodesAsync(CancellationToken cancel) => Task.FromResult(HasIngressNodes);
 
-    public Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel) =>
-        Task.FromResult<IEnumerable<JsonNode?>>(Others.FindAll(root => (string?)root["kind"] == kind));
+    public Task<IEnumerable<JsonNode?>?> WorkloadsAsync(string kind, CancellationToken cancel) =>
+        Task.FromResult<IEnumerable<JsonNode?>?>(ShowsOthers ? Others.FindAll(root => (string?)root["kind"] == kind) : null);
 
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
         Images.TryGetValue(query.Image, out var image) && (query.Policy != PullPolicy.Never || image.Origin != ImageOrigin.Registry)
