@@ -28,7 +28,7 @@ internal static class MembershipMutants
             "RememberedAddresses.Remove(after.Id);"),
         new("the dead are tried only once", "Membership/Reunion.OnDeadRetry", "WakeForTheDead(turn);", ""),
         new("a list is taken and never answered", "Membership/Reunion.OnSync",
-            "sync.Asks || (isNewcomer && challenged.Remove(sender))", "isNewcomer && challenged.Remove(sender)"),
+            "sync.Asks || challenged.Remove(sender)", "challenged.Remove(sender)"),
         new("a lone node does not ask its seeds again", "Membership/Reunion.OnJoinRetry", "due.Epoch == joins && beliefs.IsAlone", "false"),
         new("an old capacity replaces a newer one", "Membership/Beliefs.Learn", "!capacity.IsNewerThan(held.Capacity)", "false"),
         new("the version of a capacity stands still", "Membership/Beliefs.Announce", "own.Capacity.Version + 1", "own.Capacity.Version"),

@@ -132,7 +132,7 @@ public sealed class WorkloadTests
     }
 
     [Theory]
-    [InlineData("db: { type: oracle }", "", "5:20: resources.db.type: no component provides 'oracle'*amqp, dns, elasticsearch, environment")]
+    [InlineData("db: { type: oracle }", "", "5:20: resources.db.type: no component provides 'oracle'*dns, elasticsearch, environment")]
     [InlineData("r: { type: route, params: { port: 80 } }", "", "5:32: resources.r.params.host: is missing, and the component route")]
     [InlineData("r: { type: route, params: { host: a, port: 8080 } }", "", "params.port: is not in service.ports*http (80)")]
     [InlineData("r: { type: route, params: { host: a, port: 80, path: x } }", "", "params.path: must be a path")]
