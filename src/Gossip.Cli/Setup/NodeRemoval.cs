@@ -43,7 +43,7 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
         if ((DeletesData ? Unmoved(departure) : ReasonToKeep(departure)) is { } reason)
             return new LeaveReport(node.Name, node.Data, reason, voters);
         DataDirectory.Delete(node.Data);
-        foreach (var file in (string[])[paths.Log, paths.KeyFile, paths.SettingsFile])
+        foreach (var file in (string[])[paths.Log, paths.KeyFile, RetiredKeys.FileOf(paths.KeyFile), paths.SettingsFile])
             if (File.Exists(file)) File.Delete(file);
         return new LeaveReport(node.Name, null, null, voters);
     }

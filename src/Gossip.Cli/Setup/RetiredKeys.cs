@@ -6,7 +6,7 @@ namespace Gossip.Cli.Setup;
 /// </summary>
 static class RetiredKeys
 {
-    static string FileOf(string keyFile) => Path.ChangeExtension(keyFile, "retired");
+    public static string FileOf(string keyFile) => Path.ChangeExtension(keyFile, "retired");
 
     public static void Record(string keyFile, Keyring before, Keyring next)
     {
