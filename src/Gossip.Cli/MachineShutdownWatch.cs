@@ -44,7 +44,7 @@ sealed class MachineShutdownWatch : IDisposable
         try
         {
             if (File.Exists(OpenRcLevel)) return (await File.ReadAllTextAsync(OpenRcLevel)).Trim() == "shutdown";
-            if (!Directory.Exists("/run/systemd/system") || ProgramRunner.Find("systemctl") is not { } systemctl) return false;
+            if (!Directory.Exists("/run/systemd/system") || InstalledPrograms.Find("systemctl") is not { } systemctl) return false;
             var state = await ProgramRunner.RunAsync(new ProcessStartInfo(systemctl, ["is-system-running"]), QueryTimeout);
             return state.Output.Trim() == "stopping";
         }

@@ -16,10 +16,10 @@ static class Directories
         {
             if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
         }
-        catch (IOException) when (OperatingSystem.IsLinux() && File.Exists("/bin/rm"))
+        catch (IOException) when (OperatingSystem.IsLinux() && InstalledPrograms.Find("rm") is { } rm)
         {
             // .NET cannot name a file whose name is not UTF-8, or whose path exceeds PATH_MAX.
-            ProgramRunner.RunAsync(new ProcessStartInfo("/bin/rm", ["-rf", "--", path]), Timeout).GetAwaiter().GetResult();
+            ProgramRunner.RunAsync(new ProcessStartInfo(rm, ["-rf", "--", path]), Timeout).GetAwaiter().GetResult();
             if (Directory.Exists(path)) throw;
         }
     }

@@ -3,5 +3,6 @@ extern alias runtimes;
 
 global using runtimes::Gossip.Runtimes.Volumes;
 global using ChildProcess = runtimes::Gossip.ChildProcess;
+global using InstalledPrograms = runtimes::Gossip.InstalledPrograms;
 global using ProgramRunner = runtimes::Gossip.ProgramRunner;
 global using ProgramTimeoutException = runtimes::Gossip.ProgramTimeoutException;

@@ -57,7 +57,7 @@ sealed class LoginRenewal(NodePaths paths)
     /// <summary>run0 also names its caller in SUDO_USER. It cannot be asked, and by default serves the administrators' groups.</summary>
     static async Task<bool> HasLostRun0Async(string user)
     {
-        if (!File.Exists("/usr/bin/run0")) return false;
+        if (InstalledPrograms.Find("run0") is null) return false;
         var groups = await ProgramRunner.RunAsync(new ProcessStartInfo("id", ["-nG", "--", user]), SudoTimeout, input: null);
         return !groups.Output.Split(' ', StringSplitOptions.TrimEntries).Intersect(["sudo", "wheel", "admin"]).Any();
     }

@@ -56,7 +56,7 @@ static class ImageLoginVerb
         if (!RegistryLogin.TrySaveAuthority(files.UserAuthority, pem)) throw new CliFailure($"cannot write {files.UserAuthority}");
         result["authority"] = files.UserAuthority;
         // Docker does not verify a registry on loopback. Where it is not installed, /etc is left alone.
-        var hasDocker = Directory.Exists("/etc/docker") || File.Exists("/usr/bin/docker");
+        var hasDocker = Directory.Exists("/etc/docker") || InstalledPrograms.Find("docker") is not null;
         if (url.IsLoopback || hasDocker && RegistryLogin.TrySaveAuthority(files.DockerAuthority, pem)) return;
         result["dockerNeeds"] = $"sudo install -D -m 644 '{files.UserAuthority}' '{files.DockerAuthority}'";
     }

@@ -7,16 +7,13 @@ namespace Gossip.Networking.Machine;
 /// <param name="path">Where it is.</param>
 sealed class SystemTool(string path)
 {
-    static readonly string[] Folders = ["/usr/sbin", "/sbin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/local/bin"];
-
     public string Program => path;
 
     /// <summary>A large rule set loads slowly, and iptables waits for other programs' locks.</summary>
     TimeSpan Timeout => TimeSpan.FromMinutes(Path.GetFileName(path) is "nft" or "iptables" ? 10 : 2);
 
     /// <summary>Null when the machine does not have it.</summary>
-    public static SystemTool? Find(string name) =>
-        Folders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists) is { } path ? new SystemTool(path) : null;
+    public static SystemTool? Find(string name) => InstalledPrograms.Find(name) is { } path ? new SystemTool(path) : null;
 
     /// <summary>Starts it for a conversation. Its complaints come in order with its output, and it has no home to write to.</summary>
     public Process Open(string word) => Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" 2>&1", "sh", path, word])

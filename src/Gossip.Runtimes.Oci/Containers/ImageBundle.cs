@@ -96,7 +96,7 @@ static class ImageBundle
     {
         ["path"] = ContainerShell.ShellPath,
         ["args"] = ContainerConfig.Texts(["sh", "-c", script]),
-        ["env"] = ContainerConfig.Texts([$"PATH={IsolationTools.SearchPath}"]),
+        ["env"] = ContainerConfig.Texts([$"PATH={InstalledPrograms.SearchPath}"]),
     };
 
     /// <summary>The algorithm and twelve digits of the digest: a pod's status has room for 32 bytes.</summary>

@@ -16,7 +16,7 @@ static class InitProcess
     /// <returns>False if the machine has none.</returns>
     public static bool TryAdd(JsonObject config)
     {
-        if (Programs.Select(ProgramRunner.Find).FirstOrDefault(path => path is not null) is not { } program) return false;
+        if (Programs.Select(InstalledPrograms.Find).FirstOrDefault(path => path is not null) is not { } program) return false;
         config["mounts"]!.AsArray().Add((JsonNode)ContainerConfig.Mount(program, Path, "bind", "bind,ro,rprivate"));
         var command = config["process"]!["args"]!.AsArray();
         command.Insert(0, (JsonNode)Path);

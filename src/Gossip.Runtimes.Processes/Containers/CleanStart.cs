@@ -10,7 +10,7 @@ namespace Gossip.Runtimes.Processes.Containers;
 /// </summary>
 static class CleanStart
 {
-    static readonly string? Env = Executable.TryFind("env", ContainerShell.SystemPath, "/");
+    static readonly string? Env = InstalledPrograms.Find("env");
 
     /// <summary>This mode does not cache a timeout.</summary>
     static readonly Lazy<bool> ResetsSignals =

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Templates;
-using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Kernel;
 
 namespace Gossip.Runtimes.Processes.Containers;
@@ -113,8 +112,7 @@ static class ContainerShell
         exit "$code"
         """;
 
-    public static readonly string SystemPath = (Environment.GetEnvironmentVariable("PATH") ?? "") + ":/usr/bin:/bin";
-    public static readonly string? Setsid = Executable.TryFind("setsid", SystemPath, "/");
+    public static readonly string? Setsid = InstalledPrograms.Find("setsid");
 
     /// <summary>Why process pods cannot run on this machine, and what to do about it; null when they can.</summary>
     public static string? Obstacle()
@@ -167,7 +165,7 @@ static class ContainerShell
     /// could name a library to load (<c>LD_PRELOAD</c>), or a folder to look for programs in.
     /// </summary>
     public static Dictionary<string, string> Outside(string mark) =>
-        new(StringComparer.Ordinal) { ["PATH"] = IsolationTools.SearchPath, [PodEnvironment.Mark] = mark };
+        new(StringComparer.Ordinal) { ["PATH"] = InstalledPrograms.SearchPath, [PodEnvironment.Mark] = mark };
 
     static async Task StartAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,

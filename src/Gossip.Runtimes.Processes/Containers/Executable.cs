@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Gossip.Runtimes.Processes.Containers;
 
-/// <summary>Finds programs as execvp(3) does, but says what is wrong before anything was started.</summary>
+/// <summary>Finds a pod's command in the pod's PATH as execvp(3) does, but says what is wrong before anything was started.</summary>
 static class Executable
 {
     public const string NotExecutable = "is not executable; run chmod +x on it, or pass executable: true to WithFile";
@@ -10,8 +10,6 @@ static class Executable
 
     /// <summary>The kernel reads no more of a script's first line (BINPRM_BUF_SIZE).</summary>
     const int MaxFirstLine = 256;
-
-    const UnixFileMode AnyExecute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <exception cref="StartError">127 when there is no such file, 126 when it cannot be executed.</exception>
     public static string Find(string command, string searchPath, string workingDirectory)
@@ -30,24 +28,14 @@ static class Executable
         if (command.Contains('/'))
         {
             var path = Path.GetFullPath(command, workingDirectory);
-            if (CanExecute(path)) return path;
+            if (InstalledPrograms.CanExecute(path)) return path;
             if (File.Exists(path)) throw new StartError(StartError.NotUsable, $"'{command}' {NotExecutable}");
             if (Directory.Exists(path)) throw new StartError(StartError.NotUsable, $"'{command}' is a directory, not a program");
             throw new StartError(StartError.NotFound, $"'{command}' does not exist on this node");
         }
-        if (TryFind(command, searchPath, workingDirectory) is { } found) return found;
-        throw new StartError(StartError.NotFound, $"'{command}' was not found on this node in PATH ({searchPath})");
-    }
-
-    public static string? TryFind(string name, string searchPath, string workingDirectory)
-    {
-        if (!OperatingSystem.IsLinux()) return null; // Windows rejects a Unix path as the working directory.
-        foreach (var folder in searchPath.Split(':'))
-        {
-            var path = Path.GetFullPath(Path.Combine(folder, name), workingDirectory);
-            if (CanExecute(path)) return path;
-        }
-        return null;
+        return searchPath.Split(':').Select(directory => Path.GetFullPath(Path.Combine(directory, command), workingDirectory))
+            .FirstOrDefault(InstalledPrograms.CanExecute)
+            ?? throw new StartError(StartError.NotFound, $"'{command}' was not found on this node in PATH ({searchPath})");
     }
 
     /// <summary>Empty unless the file is a script.</summary>
@@ -66,6 +54,4 @@ static class Executable
             return ""; // A program may be executable without being readable.
         }
     }
-
-    static bool CanExecute(string path) => OperatingSystem.IsLinux() && File.Exists(path) && (File.GetUnixFileMode(path) & AnyExecute) != 0;
 }

@@ -26,7 +26,7 @@ static class LogCopier
     static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Unlike <c>cat</c>, it reads on when the disk is full, so the program is not killed by SIGPIPE.</summary>
-    public static readonly string? Tee = Executable.TryFind("tee", ContainerShell.SystemPath, "/");
+    public static readonly string? Tee = InstalledPrograms.Find("tee");
 
     /// <summary>Creates the pipe, runs a start that includes <see cref="Script"/>, and removes the pipe's name again.</summary>
     public static async Task WithPipeAsync(ContainerFolder folder, Func<Task> start)

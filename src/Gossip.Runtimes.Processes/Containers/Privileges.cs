@@ -7,7 +7,7 @@ namespace Gossip.Runtimes.Processes.Containers;
 /// <summary>With which rights a plain process runs, given away by <c>setpriv</c> in the moment before it begins.</summary>
 static class Privileges
 {
-    public static string? Setpriv { get; } = Executable.TryFind("setpriv", ContainerShell.SystemPath, "/");
+    public static string? Setpriv { get; } = InstalledPrograms.Find("setpriv");
 
     /// <summary>What stands before the command. It stays what the node is: nothing can be added, and only so much taken.</summary>
     /// <exception cref="StartError">It asks for what cannot be.</exception>

@@ -1,5 +1,4 @@
 using Gossip.Core.Templates;
-using Gossip.Runtimes.Processes.Containers;
 
 namespace Gossip.Runtimes.Processes.Isolation;
 
@@ -44,7 +43,7 @@ sealed record AppArmor(bool IsOn, string Problem)
     public static readonly AppArmor Off = new(false, "");
 
     static readonly Lazy<AppArmor> machine = new(() => File.Exists(Enabled) && File.ReadAllText(Enabled).StartsWith('Y')
-        ? Load(Executable.TryFind("apparmor_parser", IsolationTools.SearchPath, "/"))
+        ? Load(InstalledPrograms.Find("apparmor_parser"))
         : Off);
 
     /// <summary>Loads the profile, once per process.</summary>

@@ -9,17 +9,13 @@ namespace Gossip.Runtimes.Processes.Isolation;
 /// <summary>runc, and the programs of util-linux and iproute2 beside it, and whether they can here.</summary>
 static class IsolationTools
 {
-    public static readonly string SearchPath = ContainerShell.SystemPath + ":/usr/sbin:/sbin:/usr/local/sbin:/usr/local/bin";
-
     static readonly Lazy<IsolationSupport> machine = new(() => Check(Runc));
 
-    public static string? Unshare { get; } = Find("unshare");
-    public static string? Runc { get; } = Find("runc");
+    public static string? Unshare { get; } = InstalledPrograms.Find("unshare");
+    public static string? Runc { get; } = InstalledPrograms.Find("runc");
 
     /// <summary>Runs a test container, once per process.</summary>
     public static IsolationSupport Support => machine.Value;
-
-    static string? Find(string name) => Executable.TryFind(name, SearchPath, "/");
 
     /// <summary>Whether a node must isolate its process pods or run none. Root with runc never falls back to plain pods.</summary>
     public static bool IsRequired(ProcessIsolation isolation, string? runc) => isolation == ProcessIsolation.Namespaces
@@ -40,7 +36,7 @@ static class IsolationTools
         if (runc is null) return IsolationSupport.Failed("isolating pods needs `runc`; install runc, and restart the node");
         foreach (var (name, package) in (ReadOnlySpan<(string, string)>)[
             ("unshare", "util-linux"), ("ip", "iproute2"), ("head", "coreutils")])
-            if (Find(name) is null)
+            if (InstalledPrograms.Find(name) is null)
                 return IsolationSupport.Failed($"isolating pods needs `{name}`; install {package}, and restart the node");
         return TestContainer.Run(runc);
     }
@@ -52,7 +48,7 @@ static class IsolationTools
         var start = new ProcessStartInfo(command[0], command.Skip(1));
         // runc acts on the variables that systemd sets for the node, such as NOTIFY_SOCKET.
         start.Environment.Clear();
-        start.Environment["PATH"] = SearchPath;
+        start.Environment["PATH"] = InstalledPrograms.SearchPath;
         try
         {
             return (await ProgramRunner.RunAsync(start, timeout ?? TimeSpan.FromMinutes(2), input).ConfigureAwait(false)).Problem;

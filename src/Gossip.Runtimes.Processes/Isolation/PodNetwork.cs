@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Gossip.Runtimes.Processes.Containers;
 
 namespace Gossip.Runtimes.Processes.Isolation;
 
@@ -14,7 +13,7 @@ static class PodNetwork
     /// <summary>What <c>ip</c> says of a name that is taken.</summary>
     const string Taken = "File exists";
 
-    public static string? Ip { get; } = Executable.TryFind("ip", ContainerShell.SystemPath + ":/usr/sbin:/sbin", "/");
+    public static string? Ip { get; } = InstalledPrograms.Find("ip");
 
     /// <summary>The machine's end; at most 15 characters.</summary>
     public static string Device(string ip) => $"gsp-{Convert.ToHexStringLower(IPAddress.Parse(ip).GetAddressBytes())}";

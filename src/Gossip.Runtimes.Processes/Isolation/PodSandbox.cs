@@ -76,7 +76,7 @@ sealed class PodSandbox(ProcessStat holder)
         ];
         foreach (var word in words) start.ArgumentList.Add(word);
         start.Environment.Clear();
-        start.Environment["PATH"] = ContainerShell.SystemPath;
+        start.Environment["PATH"] = InstalledPrograms.SearchPath;
         start.Environment[PodEnvironment.Mark] = folder.Path;
         using var process = ChildProcess.Start(start);
         if (ip is not null) await process.StandardInput.WriteAsync(PodNetwork.Inside(ip)).ConfigureAwait(false);

@@ -13,7 +13,7 @@ static class PreRuncContainer
     const string JoinGroups = """for group in $0; do echo $$ >"$group/cgroup.procs" || exit 126; done; exec "$@" """;
     const string InDirectory = """cd "$0" && exec "$@" """;
 
-    static readonly string? Nsenter = Executable.TryFind("nsenter", IsolationTools.SearchPath, "/");
+    static readonly string? Nsenter = InstalledPrograms.Find("nsenter");
 
     public static bool Is(ContainerProcess container) => container.Group is not null && !ContainerConfig.IsIn(container.Folder);
 

@@ -27,7 +27,7 @@ static class ClaimImages
     static readonly ConcurrentDictionary<string, Lock> Gates = new(StringComparer.Ordinal);
 
     public static bool Possible { get; } =
-        MemoryMounts.Possible && File.Exists("/dev/loop-control") && ProgramRunner.Find("mkfs.ext4") is not null;
+        MemoryMounts.Possible && File.Exists("/dev/loop-control") && InstalledPrograms.Find("mkfs.ext4") is not null;
 
     /// <summary>A file's name has at most 255 bytes, which a retained claim's name with both endings may exceed.</summary>
     public static bool Fits(string image) => Path.GetFileName(image + ".new").Length <= 255;

@@ -55,7 +55,7 @@ static class ImageRepair
 
     static ProgramResult Run(string image, string mode)
     {
-        var program = ProgramRunner.Find("e2fsck") ?? throw new IOException("e2fsck is not installed: install e2fsprogs");
+        var program = InstalledPrograms.Find("e2fsck") ?? throw new IOException("e2fsck is not installed: install e2fsprogs");
         return ProgramRunner.RunAsync(new(program, ["-f", mode, image]), Timeout).GetAwaiter().GetResult();
     }
 

@@ -11,7 +11,7 @@ static class DiskCommand
     /// <exception cref="VolumeException">It is missing, failed, or took too long.</exception>
     public static async Task RunAsync(string program, string[] arguments, CancellationToken cancel)
     {
-        var path = ProgramRunner.Find(program) ?? throw new VolumeException($"{program} is not installed");
+        var path = InstalledPrograms.Find(program) ?? throw new VolumeException($"{program} is not installed");
         string? firstError = null;
         try
         {

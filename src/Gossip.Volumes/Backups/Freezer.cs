@@ -23,7 +23,8 @@ static class Freezer
         exit $code
         """;
 
-    public static bool IsPossible => ((string[])["fsfreeze", "setsid", "timeout", "sh"]).All(tool => ProgramRunner.Find(tool) is not null);
+    public static bool IsPossible =>
+        ((string[])["fsfreeze", "setsid", "timeout", "sh"]).All(tool => InstalledPrograms.Find(tool) is not null);
 
     /// <summary>No write to one can follow a write that waits at another, so together they are as at one instant.</summary>
     public static async Task WhileFrozenAsync(string[] mounts, Func<CancellationToken, Task> work, CancellationToken cancel)
@@ -52,7 +53,7 @@ static class Freezer
     /// <summary>For a helper that was killed with the node. The node's own mounts are the only ones that it freezes.</summary>
     public static void ThawLeftovers(VolumeStore store)
     {
-        if (!OperatingSystem.IsLinux() || !Directory.Exists(store.WorkDirectory) || ProgramRunner.Find("fsfreeze") is null) return;
+        if (!OperatingSystem.IsLinux() || !Directory.Exists(store.WorkDirectory) || InstalledPrograms.Find("fsfreeze") is null) return;
         var own = VolumeCalls.RealPath(store.WorkDirectory) + "/";
         foreach (var mount in MountTable.Read().Where(one => one.Type == "ext4" && one.Path.StartsWith(own, StringComparison.Ordinal)))
             try
@@ -71,7 +72,7 @@ static class Freezer
         string[] arguments = ["sh", "-c", Script, "gossip-freeze", FormattableString.Invariant($"{MaxSeconds}"), .. mounts];
         try
         {
-            return ChildProcess.Start(new ProcessStartInfo(ProgramRunner.Find("setsid")!, arguments)
+            return ChildProcess.Start(new ProcessStartInfo(InstalledPrograms.Find("setsid")!, arguments)
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -51,7 +51,7 @@ sealed class ResticRunner(BackupSettings settings, VolumeStore store, string nod
         "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy",
     ];
 
-    public static string? Installed => ProgramRunner.Find(OperatingSystem.IsWindows() ? "restic.exe" : "restic");
+    public static string? Installed => InstalledPrograms.Find(OperatingSystem.IsWindows() ? "restic.exe" : "restic");
 
     public BackupSettings Settings { get; } = settings.Checked();
 

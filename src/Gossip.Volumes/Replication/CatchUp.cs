@@ -83,7 +83,7 @@ sealed class CatchUp(DataPath path, string image)
     void Mark(IEnumerable<(long Offset, long Length)> ranges) => ProgramRunner.Run(
         "env",
         [
-            "-C", path.Directory, ProgramRunner.Find(ReplicaPrograms.QemuIo) ?? ReplicaPrograms.QemuIo, "-f", "raw",
+            "-C", path.Directory, InstalledPrograms.Find(ReplicaPrograms.QemuIo) ?? ReplicaPrograms.QemuIo, "-f", "raw",
             .. ranges.SelectMany(range => (string[])["-c", FormattableString.Invariant($"write -q -z {range.Offset} {range.Length}")]),
             $"nbd+unix:///{QemuArguments.Marks}?socket={QemuArguments.Writer}.nbd",
         ],

@@ -119,7 +119,7 @@ sealed partial class Daemon
     }
 
     static string PathOf(string program) =>
-        ProgramRunner.Find(program) ?? throw new VolumeException($"{program} is not installed. {ReplicaPrograms.Install}");
+        InstalledPrograms.Find(program) ?? throw new VolumeException($"{program} is not installed. {ReplicaPrograms.Install}");
 
     static string? LinkOf(string path)
     {

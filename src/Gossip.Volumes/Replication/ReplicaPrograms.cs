@@ -12,5 +12,5 @@ static class ReplicaPrograms
 
     public static string[] Missing() => !OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess
         ? ["root on Linux"]
-        : [.. Programs.Where(program => ProgramRunner.Find(program) is null), .. Devices.Where(device => !File.Exists(device))];
+        : [.. Programs.Where(program => InstalledPrograms.Find(program) is null), .. Devices.Where(device => !File.Exists(device))];
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Gossip;
@@ -8,11 +9,17 @@ namespace Gossip;
 /// </summary>
 sealed class ChildProcess : Process
 {
+    const int NoSuchFile = 2;
+
     Stream? input, output, error;
 
-    /// <exception cref="System.ComponentModel.Win32Exception">It cannot be started.</exception>
+    /// <exception cref="Win32Exception">It cannot be started.</exception>
     public static new ChildProcess Start(ProcessStartInfo start)
     {
+        // .NET would look in the current directory before the PATH. On Windows it also knows the extensions of programs.
+        if (!OperatingSystem.IsWindows() && !start.FileName.Contains('/'))
+            start.FileName = InstalledPrograms.Find(start.FileName)
+                ?? throw new Win32Exception(NoSuchFile, $"{start.FileName} is not installed, or not on the PATH");
         var process = new ChildProcess { StartInfo = start };
         try
         {

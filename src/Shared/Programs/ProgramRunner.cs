@@ -29,19 +29,13 @@ static class ProgramRunner
     /// <summary>Keeps a program that floods its output from filling our memory.</summary>
     public const int MaxMessageLength = 1 << 20;
 
-    static readonly string[] AdminDirectories = ["/usr/sbin", "/sbin"];
-
-    /// <summary>Searches the PATH and then the administrator's directories. Null if the program is not installed.</summary>
-    public static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
-        .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Concat(AdminDirectories)
-        .Select(directory => Path.Combine(directory, program)).FirstOrDefault(File.Exists);
-
     /// <summary>Finds a program, runs it, and returns its trimmed output. It is started by the calling thread.</summary>
     /// <param name="worstCode">The greatest exit code that is no failure.</param>
     /// <exception cref="IOException">It is missing, failed, or took too long.</exception>
     public static string Run(string program, string[] arguments, TimeSpan timeout, int worstCode = 0)
     {
-        var start = new ProcessStartInfo(Find(program) ?? throw new IOException($"{program} is not installed"), arguments);
+        var path = InstalledPrograms.Find(program) ?? throw new IOException($"{program} is not installed");
+        var start = new ProcessStartInfo(path, arguments);
         try
         {
             var result = RunAsync(start, timeout).GetAwaiter().GetResult();

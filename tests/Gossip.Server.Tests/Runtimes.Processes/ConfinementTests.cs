@@ -51,7 +51,7 @@ public sealed class ConfinementTests
     [SystemTest]
     public async Task The_AppArmor_profile_compiles()
     {
-        var parser = Executable.TryFind("apparmor_parser", IsolationTools.SearchPath, "/");
+        var parser = InstalledPrograms.Find("apparmor_parser");
         Assert.SkipWhen(parser is null, "needs apparmor_parser: run scripts/install-test-tools");
 
         Assert.Equal("", await IsolationTools.RunAsync([parser, "--skip-kernel-load", "--skip-cache"], AppArmor.Profile));

@@ -11,7 +11,7 @@ public sealed class ClaimImageTests : IDisposable
     readonly string directory = Directory.CreateTempSubdirectory("gossip-image-").FullName;
 
     public ClaimImageTests() =>
-        Assert.SkipUnless(ClaimImages.Possible && ProgramRunner.Find("strace") is not null, "needs root and strace");
+        Assert.SkipUnless(ClaimImages.Possible && InstalledPrograms.Find("strace") is not null, "needs root and strace");
 
     string Image => Path.Combine(directory, "image");
 
