@@ -50,7 +50,7 @@ sealed class CustomKind : ServedKind
         Schema = version.Below("schema", "openAPIV3Schema") as JsonObject ?? [];
         Columns = PrinterColumns.Of(version);
         SelectableFields = [.. (version["selectableFields"] as JsonArray
-            ?? []).Select(field => SimplePath.Plain(field.Below("jsonPath").AsText()))
+            ?? []).Select(field => FieldPath.Plain(field.Below("jsonPath").AsText()))
             .OfType<string[]>().Select(steps => new SelectableField(string.Join('.', steps)))];
         StatusIs = version.Below("subresources", "status") is null ? StatusRole.PartOfDocument : StatusRole.WrittenApart;
     }
@@ -90,9 +90,9 @@ sealed class CustomKind : ServedKind
     public override StatusRole StatusIs { get; }
 
     public override ScalePaths? Scale => version.Below("subresources", "scale") is { } paths
-        && SimplePath.Plain(paths.Below("specReplicasPath").AsText()) is { } spec
-            ? new ScalePaths(spec, SimplePath.Plain(paths.Below("statusReplicasPath").AsText()) ?? [],
-                SimplePath.Plain(paths.Below("labelSelectorPath").AsText()))
+        && FieldPath.Plain(paths.Below("specReplicasPath").AsText()) is { } spec
+            ? new ScalePaths(spec, FieldPath.Plain(paths.Below("statusReplicasPath").AsText()) ?? [],
+                FieldPath.Plain(paths.Below("labelSelectorPath").AsText()))
             : null;
 
     public override IReadOnlyList<Subresource> Subresources =>

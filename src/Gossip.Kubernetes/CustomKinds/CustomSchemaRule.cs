@@ -40,14 +40,14 @@ sealed class CustomSchemaRule : ManifestRule
         var now = Faults(kind.Normalize(root), schema).ToArray();
         if (now.Length == StructuralSchema.MaxFindings) return faults; // a new one could be among the rest
         // Findings are capped, so old faults could crowd out a new one.
-        var added = now.Where(fault => !before.Contains(fault) || !JsonNode.DeepEquals(At(old, fault.Field), At(root, fault.Field)));
+        var added = now.Where(fault => !before.Contains(fault) || IsChanged(fault.Field));
         return
         [
             .. faults.Where(fault => !now.Contains((fault.Field, fault.Message))),
             .. added.Take(32).Select(fault => new ManifestFault("", 1, default, "", fault.Field, FaultReason.Invalid, fault.Message)),
         ];
 
-        static JsonNode? At(JsonObject document, string field) => SimplePath.Find(document, $".{field}");
+        bool IsChanged(string field) => !JsonNode.DeepEquals(FieldPath.Find(old, field), FieldPath.Find(root, field));
     }
 
     /// <summary>Whether a stored object can have the fault, because its schema became stricter after it was written.</summary>

@@ -21,7 +21,7 @@ sealed class ValidationRule
         type = schema.JsonType;
         message = rule["message"].AsText().Trim();
         reason = rule["reason"].AsText();
-        fieldPath = RuleFieldPath.Normalize(rule["fieldPath"].AsText(), schema);
+        fieldPath = SpellPath(rule["fieldPath"].AsText(), schema);
         HasOptionalOldSelf = rule["optionalOldSelf"]?.ToJsonString() == "true";
         Dictionary<string, CelType> variables = new()
         {
@@ -68,6 +68,21 @@ sealed class ValidationRule
 
     public FieldError Invalid(string path, string detail) =>
         FieldError.Invalid(OrRoot(path), type, Names.Shorten(detail, 2 * Findings.MaxLength));
+
+    /// <summary>As errors spell it, such as <c>labels[a.b]</c>; null if the schema has no such field.</summary>
+    static string? SpellPath(string path, CelSchema schema)
+    {
+        if (FieldPath.Parse(path) is not { } names) return null;
+        var spelled = "";
+        foreach (var name in names)
+        {
+            if (schema.Properties.TryGetValue(name, out var inner)) spelled += spelled.Length == 0 ? name : $".{name}";
+            else if (schema is { JsonType: "object", Element: not null }) spelled += $"[{name}]";
+            else return null;
+            schema = inner ?? schema.Element!;
+        }
+        return spelled;
+    }
 
     static string OrRoot(string path) => path.Length == 0 ? "<nil>" : path;
 
