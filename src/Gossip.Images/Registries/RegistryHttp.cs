@@ -121,7 +121,7 @@ sealed class RegistryHttp(ImageOptions options, TimeProvider time) : IDisposable
         {
             AllowAutoRedirect = false,
             UseCookies = false,
-            ConnectCallback = (context, cancel) => HappyEyeballs.ConnectAsync(context.DnsEndPoint, cancel),
+            ConnectCallback = (context, cancel) => RegistryDialer.ConnectAsync(context.DnsEndPoint, cancel),
             Proxy = EnvironmentProxy.Read(),
             ActivityHeadersPropagator = null,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(20),

@@ -24,42 +24,49 @@ sealed record DialWay(DialKind Kind, Core.Primitives.NodeAddress Via, int HeadSt
 /// <summary>Starts one way after another, and takes the first that connects, as Happy Eyeballs does (RFC 8305).</summary>
 static class DialRace
 {
-    sealed record Attempt(DialWay Way, Task<TcpConnection> Connecting);
-
+    /// <param name="headStartMs">How long the next way waits for this one, unless all that have started fail sooner.</param>
     /// <param name="isFinal">Whether this failure of this way ends the race.</param>
     /// <exception cref="SocketException">Every way has failed.</exception>
-    public static async Task<(DialWay Way, TcpConnection Connection)> RunAsync(
-        List<DialWay> ways, Func<DialWay, CancellationToken, Task<TcpConnection>> dial, Func<DialWay, Exception, bool> isFinal,
-        CancellationToken cancel)
+    public static async Task<(TWay Way, TConnection Connection)> RunAsync<TWay, TConnection>(
+        List<TWay> ways, Func<TWay, int> headStartMs, Func<TWay, CancellationToken, Task<TConnection>> dial,
+        Func<TWay, Exception, bool> isFinal, CancellationToken cancel)
+        where TConnection : IDisposable
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var running = new List<Attempt>();
+        var running = new List<Task<TConnection>>();
+        var started = new List<Task<TConnection>>(); // in the order of the ways
         try
         {
-            for (var next = 0; ;)
+            while (true)
             {
                 cancel.ThrowIfCancellationRequested();
-                if (next < ways.Count) running.Add(new Attempt(ways[next], dial(ways[next++], ended.Token)));
+                if (started.Count < ways.Count)
+                {
+                    started.Add(dial(ways[started.Count], ended.Token));
+                    running.Add(started[^1]);
+                }
                 if (running.Count == 0) throw Bridge.Unreachable();
-                var headStart = Task.Delay(next < ways.Count ? ways[next - 1].HeadStartMs : Timeout.Infinite, ended.Token);
+                var headStart = Task.Delay(
+                    started.Count < ways.Count ? headStartMs(ways[started.Count - 1]) : Timeout.Infinite, ended.Token);
                 while (running.Count > 0 && !headStart.IsCompleted)
                 {
-                    await Task.WhenAny([headStart, .. running.Select(attempt => attempt.Connecting)]).ConfigureAwait(false);
-                    if (running.Find(attempt => attempt.Connecting.IsCompleted) is not { } done) continue;
+                    await Task.WhenAny([headStart, .. running]).ConfigureAwait(false);
+                    if (running.Find(attempt => attempt.IsCompleted) is not { } done) continue;
                     running.Remove(done);
-                    var endsRace = done.Connecting.Exception is { } error && isFinal(done.Way, error.InnerException!);
-                    if (done.Connecting.IsCompletedSuccessfully || endsRace) return (done.Way, await done.Connecting.ConfigureAwait(false));
+                    var way = ways[started.IndexOf(done)];
+                    var endsRace = done.Exception is { } error && isFinal(way, error.InnerException!);
+                    if (done.IsCompletedSuccessfully || endsRace) return (way, await done.ConfigureAwait(false));
                 }
             }
         }
         finally
         {
             await ended.CancelAsync().ConfigureAwait(false);
-            foreach (var loser in running) _ = DiscardAsync(loser.Connecting);
+            foreach (var loser in running) _ = DiscardAsync(loser);
         }
     }
 
-    static async Task DiscardAsync(Task<TcpConnection> connecting)
+    static async Task DiscardAsync<TConnection>(Task<TConnection> connecting) where TConnection : IDisposable
     {
         await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (connecting.IsCompletedSuccessfully) (await connecting.ConfigureAwait(false)).Dispose();

@@ -74,7 +74,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         try
         {
             var (way, connection) = await DialRace.RunAsync(
-                ways, (way, ended) => DialAsync(peer, way, ended),
+                ways, way => way.HeadStartMs, (way, ended) => DialAsync(peer, way, ended),
                 isFinal: (way, error) => expectsPlain && way.Kind == DialKind.Plain && IsRefusal(error), cancel).ConfigureAwait(false);
             Remember(peer, way, mayBeOutage: expectsPlain && way.Kind == DialKind.Call);
             return connection;

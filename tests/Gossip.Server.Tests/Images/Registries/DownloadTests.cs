@@ -198,8 +198,8 @@ public sealed class DownloadTests : PullTest
         await fillsTheQueue.ConnectAsync((IPEndPoint)silent.LocalEndPoint!);
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux is known to ignore connections when its queue is full");
 
-        using var stream = await HappyEyeballs.ConnectAsync(
-            new Queue<IPEndPoint>([(IPEndPoint)silent.LocalEndPoint!, IPEndPoint.Parse(Registry.Host)]), default);
+        using var stream = await RegistryDialer.ConnectAsync(
+            [(IPEndPoint)silent.LocalEndPoint!, IPEndPoint.Parse(Registry.Host)], default);
 
         Assert.Equal(Registry.Host, $"{((NetworkStream)stream).Socket.RemoteEndPoint}");
     }
