@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace Gossip.Networking.Machine;
 
 /// <summary>This machine's WireGuard key. It lasts as long as the device, until the machine restarts, and all its nodes share it.</summary>
@@ -15,12 +17,7 @@ sealed class WireGuardKey(string secret, string publicKey)
     {
         try
         {
-            if (!File.Exists(KeyFile))
-            {
-                var (made, unmade) = await wg.RunAsync(["genkey"]).ConfigureAwait(false);
-                if (unmade.Length > 0) return (null, unmade);
-                Keep(made.Trim());
-            }
+            if (!File.Exists(KeyFile)) Keep(Generate());
             var secret = await File.ReadAllTextAsync(KeyFile).ConfigureAwait(false);
             var (key, problem) = await wg.RunAsync(["pubkey"], secret).ConfigureAwait(false);
             return problem.Length > 0 ? (null, $"{KeyFile}: {problem}") : (new WireGuardKey(secret, key.Trim()), "");
@@ -29,6 +26,15 @@ sealed class WireGuardKey(string secret, string publicKey)
         {
             return (null, failed.Message);
         }
+    }
+
+    /// <summary>Clamped as in RFC 7748, section 5. The device clamps its key, and would otherwise show another one than ours.</summary>
+    static string Generate()
+    {
+        var key = RandomNumberGenerator.GetBytes(KeyBytes);
+        key[0] &= 0b1111_1000;
+        key[^1] = (byte)((key[^1] & 0b0111_1111) | 0b0100_0000);
+        return Convert.ToBase64String(key);
     }
 
     /// <summary>Of two nodes that start at once, the second takes the key of the first.</summary>
