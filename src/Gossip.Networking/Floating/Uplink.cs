@@ -8,17 +8,19 @@ namespace Gossip.Networking.Floating;
 /// <summary>One IPv4 address of a network interface.</summary>
 sealed record Uplink(string Name, int Index, byte[] Hardware, bool IsUp, Ipv4 Address, Ipv4Range Subnet, Ipv4[] Gateways)
 {
-    public static List<Uplink> All() =>
+    public static List<Uplink> All() => Of(MachineAddresses.All());
+
+    static List<Uplink> Of(List<DeviceAddress> addresses) =>
     [
         .. from device in NetworkDevices.All()
            where device.NetworkInterfaceType != NetworkInterfaceType.Loopback && device.Supports(NetworkInterfaceComponent.IPv4)
            where !device.Name.StartsWith("gsp-", StringComparison.Ordinal) // there is one for each pod
            let properties = device.GetIPProperties()
-           from unicast in properties.UnicastAddresses
-           where unicast.Address.AddressFamily == AddressFamily.InterNetwork
+           from unicast in addresses
+           where unicast.Device == properties.GetIPv4Properties().Index && unicast.Address.AddressFamily == AddressFamily.InterNetwork
            let address = Ipv4.TryParse(unicast.Address.ToString())!.Value
            select new Uplink(
-               device.Name, properties.GetIPv4Properties().Index, device.GetPhysicalAddress().GetAddressBytes(),
+               device.Name, unicast.Device, device.GetPhysicalAddress().GetAddressBytes(),
                device.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown, address,
                Ipv4Range.Around(address, unicast.PrefixLength),
                [.. properties.GatewayAddresses.Select(via => Ipv4.TryParse(via.Address.ToString())).OfType<Ipv4>()]),

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -27,17 +28,20 @@ sealed class Forwarding(SystemTool ip, SystemTool nft, RuleGeneration generation
             if (enabled.Count > 0) await nft.RunAsync(["delete", "table", "ip", Table]).ConfigureAwait(false);
             enabled.Clear();
         }
-        var (json, problem) = await ip.RunAsync(["-4", "-j", "address", "show"]).ConfigureAwait(false);
-        if (problem.Length > 0) return problem;
-        var devices = JsonNode.Parse(json)!.AsArray()
-            .Select(device => (Name: (string?)device!["ifname"], Addresses: device["addr_info"]?.AsArray() ?? []))
-            .Where(device => device.Name is { } name && name != "lo" && !MachineLinks.IsOurs(name) && !name.AsSpan().ContainsAny("\"\\*"))
-            .ToList();
-        List<string> off = [.. devices.Select(device => device.Name!).Where(name => !IsOn(name))];
+        List<NetworkDevice> devices;
+        try
+        {
+            devices = [.. (await Underlay.ReadAsync(ip).ConfigureAwait(false)).Devices.Where(MayForward)];
+        }
+        catch (IOException failed)
+        {
+            return failed.Message;
+        }
+        List<string> off = [.. devices.Select(device => device.Name).Where(name => !IsOn(name))];
         enabled.UnionWith(off);
         if (enabled.Count == 0) return "";
-        var uplink = devices.Find(device => device.Addresses.Any(address => (string?)address!["local"] == self.ToString())).Name;
-        problem = await generation.WriteOtherTableAsync(Script(ranges, uplink ?? "lo")).ConfigureAwait(false);
+        var uplink = devices.Find(device => device.Addresses.Exists(own => $"{own.Address}" == $"{self}"))?.Name;
+        var problem = await generation.WriteOtherTableAsync(Script(ranges, uplink ?? "lo")).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
         try
         {
@@ -58,6 +62,10 @@ sealed class Forwarding(SystemTool ip, SystemTool nft, RuleGeneration generation
                 await File.WriteAllTextAsync($"{Settings}/{device}/forwarding", "0").ConfigureAwait(false);
         await nft.RunAsync(["delete", "table", "ip", Table]).ConfigureAwait(false);
     }
+
+    static bool MayForward(NetworkDevice device) =>
+        device.Name != "lo" && !MachineLinks.IsOurs(device.Name) && !device.Name.AsSpan().ContainsAny("\"\\*")
+        && device.Addresses.Exists(own => own.Address.AddressFamily == AddressFamily.InterNetwork);
 
     static bool IsOn(string device) => File.ReadAllText($"{Settings}/{device}/forwarding").Trim() != "0";
 

@@ -27,6 +27,5 @@ static class LocalDnsServers
         ];
     }
 
-    static IEnumerable<IPAddress> AllAddresses() => NetworkDevices.All()
-        .SelectMany(device => device.GetIPProperties().UnicastAddresses).Select(one => one.Address);
+    static IEnumerable<IPAddress> AllAddresses() => MachineAddresses.All().Select(one => one.Address);
 }

@@ -3,13 +3,12 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Node;
 using Gossip.Node.Transport;
 
 namespace Gossip.Networking.Machine;
 
 sealed record NetworkDevice(string Name, int Index, int Mtu, List<DeviceAddress> Addresses);
-
-sealed record DeviceAddress(IPAddress Address, int PrefixLength);
 
 /// <param name="Protocol">Who made it, as a number.</param>
 /// <param name="Gateway">Empty for none.</param>
@@ -50,13 +49,16 @@ sealed class Underlay(List<NetworkDevice> devices, List<KernelRoute> routes)
     /// <exception cref="IOException">The kernel cannot be asked.</exception>
     public static async Task<Underlay> ReadAsync(SystemTool ip)
     {
-        var (json, problem) = await ip.RunAsync(["-N", "-j", "-batch", "-"], "address show\nroute show\n").ConfigureAwait(false);
+        var (json, problem) = await ip.RunAsync(["-N", "-j", "-batch", "-"], "link show\nroute show\n").ConfigureAwait(false);
         if (problem.Length > 0) throw new IOException(problem);
         var lists = json.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!.AsArray()).ToList();
+        var addresses = MachineAddresses.All();
         return new Underlay(
-            [.. lists[0].Where(device => device!["ifname"] is not null).Select(device => ParseDevice(device!))],
+            [.. lists[0].Where(device => device!["ifname"] is not null).Select(device => ParseDevice(device!, addresses))],
             [.. lists.Skip(1).SelectMany(list => list).Select(route => ParseRoute(route!))]);
     }
+
+    public IEnumerable<NetworkDevice> Devices => devices;
 
     public NetworkDevice? Find(string device) => devices.Find(one => one.Name == device);
 
@@ -87,13 +89,10 @@ sealed class Underlay(List<NetworkDevice> devices, List<KernelRoute> routes)
         return devices.Find(device => device.Addresses.Exists(own => own.Address.Equals(wanted)));
     }
 
-    static NetworkDevice ParseDevice(JsonNode device)
+    static NetworkDevice ParseDevice(JsonNode device, List<DeviceAddress> addresses)
     {
-        var addresses =
-            from address in device["addr_info"]?.AsArray() ?? []
-            where address["local"] is not null
-            select new DeviceAddress(IPAddress.Parse((string)address["local"]!), (int?)address["prefixlen"] ?? 32);
-        return new NetworkDevice((string)device["ifname"]!, (int)device["ifindex"]!, (int?)device["mtu"] ?? UsualMtu, [.. addresses]);
+        var index = (int)device["ifindex"]!;
+        return new((string)device["ifname"]!, index, (int?)device["mtu"] ?? UsualMtu, addresses.FindAll(one => one.Device == index));
     }
 
     static KernelRoute ParseRoute(JsonNode route) => new(

@@ -88,12 +88,13 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
     /// <summary>A fixed address that comes beside the node's own is floating: a new lease would have a lifetime.</summary>
     static void RememberFloating(List<LocalAddress> known, IPAddress current)
     {
-        var now = KernelAddresses.Read();
-        if (!now.TryGetValue(current, out var own)) return;
-        foreach (var (address, kernel) in now)
-            if (kernel is { IsLeased: false, IsFloatingShape: true } && kernel.Device == own.Device && !address.Equals(current)
-                && address.AddressFamily == current.AddressFamily && !known.Exists(old => old.IsAdded && old.Address.Equals(address)))
-                known.Add(new LocalAddress("", address, HasGateway: false) { IsAdded = true });
+        if (!OperatingSystem.IsLinux()) return; // No other system shows which addresses are leased.
+        var now = MachineAddresses.All();
+        if (now.Find(one => one.Address.Equals(current)) is not { } own) return;
+        var beside = now.Where(one => one.Device == own.Device && one != own && one.Address.AddressFamily == current.AddressFamily);
+        foreach (var one in beside.Where(one => one is { IsLeased: false, IsFloatingShape: true }))
+            if (!known.Exists(old => old.IsAdded && old.Address.Equals(one.Address)))
+                known.Add(new LocalAddress("", one.Address, HasGateway: false) { IsAdded = true });
     }
 
     static List<LocalAddress> Read(AddressFamily family)

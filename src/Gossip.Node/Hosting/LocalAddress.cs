@@ -27,9 +27,9 @@ sealed record LocalAddress(string Device, IPAddress Address, bool HasGateway)
 
     public static List<LocalAddress> All()
     {
-        var kernel = KernelAddresses.Read();
+        var addresses = MachineAddresses.All();
         var devices = NetworkDevices.All().OrderBy(device => device.Name, StringComparer.Ordinal);
-        return [.. devices.SelectMany(device => Of(device, kernel))];
+        return [.. devices.SelectMany(device => Of(device, addresses))];
     }
 
     /// <summary>
@@ -47,16 +47,15 @@ sealed record LocalAddress(string Device, IPAddress Address, bool HasGateway)
            select one,
     ];
 
-    static IEnumerable<LocalAddress> Of(NetworkInterface device, Dictionary<IPAddress, KernelAddress> kernel)
+    static IEnumerable<LocalAddress> Of(NetworkInterface device, List<DeviceAddress> addresses)
     {
         var properties = device.GetIPProperties();
-        foreach (var family in properties.UnicastAddresses.GroupBy(one => one.Address.AddressFamily))
+        var index = NetworkDevices.IndexOf(device);
+        foreach (var family in addresses.Where(one => one.Device == index).GroupBy(one => one.Address.AddressFamily))
         {
             var gateways = properties.GatewayAddresses.Select(via => via.Address).Where(via => via.AddressFamily == family.Key).ToArray();
-            KernelAddress Known(UnicastIPAddressInformation one) =>
-                kernel.GetValueOrDefault(one.Address, new(IsSecondary: false, IsSingle: false, uint.MaxValue, uint.MaxValue));
             // In some clouds a /32 is the device's own address, and a subnet beside it does not lead to the gateway.
-            var hasOwn = kernel.Count > 0 && family.Any(one => Known(one) switch
+            var hasOwn = family.Any(one => one switch
             {
                 { IsTransient: true } => false,
                 { IsLeased: true } => true,
@@ -67,15 +66,15 @@ sealed record LocalAddress(string Device, IPAddress Address, bool HasGateway)
             foreach (var one in family)
                 yield return new LocalAddress(device.Name, one.Address, gateways.Length > 0)
                 {
-                    IsAdded = Known(one) is { IsTransient: true } or { IsSecondary: true, IsLeased: false }
-                        || hasOwn && Known(one) is { IsSingle: true, IsLeased: false },
-                    IsSingle = Known(one) is { IsSingle: true, IsLeased: false },
+                    IsAdded = one is { IsTransient: true } or { IsSecondary: true, IsLeased: false }
+                        || hasOwn && one is { IsSingle: true, IsLeased: false },
+                    IsSingle = one is { IsSingle: true, IsLeased: false },
                     IsUnreachable = device.NetworkInterfaceType == NetworkInterfaceType.Loopback
                         || device.OperationalStatus is not (OperationalStatus.Up or OperationalStatus.Unknown),
                 };
         }
     }
 
-    static bool IsOnLink(IPAddress gateway, UnicastIPAddressInformation own) =>
+    static bool IsOnLink(IPAddress gateway, DeviceAddress own) =>
         gateway.Equals(IPAddress.Any) || new IPNetwork(own.Address, own.PrefixLength).Contains(gateway);
 }

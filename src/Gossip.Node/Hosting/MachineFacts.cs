@@ -44,8 +44,8 @@ static class MachineFacts
             : named with { Disk = new Bytes(Math.Min(drive.TotalSize / 10 * 9, Gossip.Resources.Greatest)) };
 
     /// <summary>Whether the address is loopback, or belongs to an interface of this machine.</summary>
-    public static bool HasAddress(IPAddress address) => IPAddress.IsLoopback(address) || NetworkDevices.All()
-        .Any(network => network.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
+    public static bool HasAddress(IPAddress address) =>
+        IPAddress.IsLoopback(address) || MachineAddresses.All().Exists(own => own.Address.Equals(address));
 
     /// <summary>An address where others may reach this machine, else the loopback.</summary>
     public static IPAddress Address(AddressFamily family) =>

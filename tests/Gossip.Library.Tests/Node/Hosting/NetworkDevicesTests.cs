@@ -3,6 +3,16 @@ namespace Gossip.Node.Tests.Hosting;
 public sealed class NetworkDevicesTests
 {
     [Fact]
+    public void The_kernel_and_the_devices_agree_on_the_loopback_address()
+    {
+        var ofDevices = MachineAddresses.FromDevices().Find(one => one.Address.Equals(System.Net.IPAddress.Loopback));
+
+        Assert.NotNull(ofDevices);
+        Assert.Contains(ofDevices, MachineAddresses.All());
+        Assert.Contains(LocalAddress.All(), one => one.Address.Equals(ofDevices.Address) && one.IsUnreachable);
+    }
+
+    [Fact]
     public void A_listing_that_an_interface_disturbed_is_repeated()
     {
         var attempts = 0;
