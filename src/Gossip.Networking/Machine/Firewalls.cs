@@ -17,7 +17,7 @@ sealed record FirewallReport(string Name, string Problem, string Command);
 sealed partial class Firewalls
 {
     readonly List<Chain> chains = [];
-    readonly SortedDictionary<string, string> tables = new(StringComparer.Ordinal);
+    readonly SortedDictionary<string, NftTable> tables = new(StringComparer.Ordinal);
     string iptables = "";
 
     /// <summary>A base chain for incoming or forwarded IPv4 packets.</summary>
@@ -25,15 +25,16 @@ sealed partial class Firewalls
     sealed record Chain(string Table, string Name, bool IsInput, bool DropsByDefault);
 
     /// <summary>Changes whenever the rules do.</summary>
-    public string Text => iptables + string.Concat(tables.Values);
+    public string Text => iptables + string.Concat(tables.Values.Select(table => table.Json));
 
     /// <summary>Whether any rule or policy drops or rejects packets.</summary>
-    public bool MayBlock => Blocking().IsMatch(Text);
+    public bool MayBlock => Blocking().IsMatch(iptables) || tables.Values.Any(table => table.MayBlock);
 
     /// <summary>Its chains have the policy accept and end in a reject. The second name is that of its iptables backend.</summary>
-    bool HasFirewalld => tables.ContainsKey("inet firewalld") || iptables.Contains("-N INPUT_ZONES", StringComparison.Ordinal);
+    bool HasFirewalld => Firewalld is not null || iptables.Contains("-N INPUT_ZONES", StringComparison.Ordinal);
 
-    string FirewalldRules => tables.GetValueOrDefault("inet firewalld", iptables);
+    /// <summary>Null with its iptables backend.</summary>
+    NftTable? Firewalld => tables.GetValueOrDefault("inet firewalld");
 
     /// <summary>Chains that neither iptables nor firewalld manages.</summary>
     IEnumerable<Chain> Plain => chains.Where(chain => chain.Table != "inet firewalld" && (chain.Table != "ip filter" || iptables == ""));
@@ -50,9 +51,8 @@ sealed partial class Firewalls
             var (family, table, hook) = ((string?)chain["family"], (string)chain["table"]!, (string?)chain["hook"]);
             if (family is not ("ip" or "inet") || hook is not ("input" or "forward") || table is "gossip" or "gossip-forwarding") continue;
             found.chains.Add(new Chain($"{family} {table}", (string)chain["name"]!, hook == "input", (string?)chain["policy"] == "drop"));
-            if (!found.tables.ContainsKey($"{family} {table}")) // without counters and the elements of sets, which keep changing
-                (found.tables[$"{family} {table}"], _) = await nft.RunAsync(["-s", "-t", "list", "table", family, table])
-                    .ConfigureAwait(false);
+            if (!found.tables.ContainsKey($"{family} {table}"))
+                found.tables[$"{family} {table}"] = await NftTable.ReadAsync(nft, family, table).ConfigureAwait(false);
         }
         return found;
     }
@@ -67,11 +67,11 @@ sealed partial class Firewalls
         // The node's own iptables rules take pods through ufw.
         if (iptables.Contains("-N ufw-user-input", StringComparison.Ordinal)
             && iptables.Contains("-P INPUT DROP", StringComparison.Ordinal))
-            yield return Report("ufw", false, Closed(iptables), closed => closed.Select(port => $"ufw allow {port}"));
+            yield return Report("ufw", false, Closed(table: null), closed => closed.Select(port => $"ufw allow {port}"));
         if (HasFirewalld)
         {
-            var blocksPods = !FirewalldRules.Contains(ranges.Pods.ToString(), StringComparison.Ordinal);
-            yield return Report("firewalld", blocksPods, Closed(FirewalldRules), closed =>
+            var blocksPods = !FirewalldNames(ranges);
+            yield return Report("firewalld", blocksPods, Closed(Firewalld), closed =>
             [
                 .. closed.Select(port => $"firewall-cmd --permanent --add-port={port}"),
                 blocksPods ? FirewalldCommand(ranges) : "firewall-cmd --reload",
@@ -79,8 +79,7 @@ sealed partial class Firewalls
         }
         foreach (var chain in Plain.Where(chain => chain.DropsByDefault))
         {
-            var blocksPods = !tables[chain.Table].Contains(
-                chain.IsInput ? $"0x{RuleSet.Allowed:x8}" : ranges.Pods.ToString(), StringComparison.Ordinal);
+            var blocksPods = chain.IsInput ? !tables[chain.Table].TestsMark(RuleSet.Allowed) : !tables[chain.Table].Names(ranges.Pods);
             yield return Report(NameOf([chain]), blocksPods, chain.IsInput ? Closed(tables[chain.Table]) : [], closed =>
             [
                 .. closed.Select(port => port.Split('/')).Select(port => Nft([$"{Insert(chain)} {port[1]} dport {port[0]} accept"])),
@@ -88,8 +87,11 @@ sealed partial class Firewalls
             ]);
         }
 
-        string[] Closed(string rules) => [.. ports.Where(port => !Allows(rules, port.Number, port.Protocol))
-            .Select(port => FormattableString.Invariant($"{port.Number}/{port.Protocol}"))];
+        string[] Closed(NftTable? table) =>
+        [
+            .. ports.Where(port => !(table?.Accepts(port.Number, port.Protocol) ?? IptablesAccepts(port.Number, port.Protocol)))
+                .Select(port => FormattableString.Invariant($"{port.Number}/{port.Protocol}")),
+        ];
     }
 
     /// <summary>Names what most likely blocks pods, with the command that allows them.</summary>
@@ -97,9 +99,9 @@ sealed partial class Firewalls
     /// <param name="forward">Pods do not reach each other.</param>
     public (string Name, string Command) Blame(ClusterRanges ranges, bool input, bool forward)
     {
-        if (HasFirewalld && !FirewalldRules.Contains(ranges.Pods.ToString(), StringComparison.Ordinal))
+        if (HasFirewalld && !FirewalldNames(ranges))
             return ("firewalld", FirewalldCommand(ranges));
-        var suspects = Plain.Where(chain => (chain.IsInput ? input : forward) && Blocking().IsMatch(tables[chain.Table])).ToList();
+        var suspects = Plain.Where(chain => (chain.IsInput ? input : forward) && tables[chain.Table].MayBlock).ToList();
         if (suspects.Count > 0) return (NameOf(suspects), Nft(suspects.SelectMany(chain => RulesFor(chain, ranges))));
         string[] rules =
         [
@@ -108,6 +110,9 @@ sealed partial class Firewalls
         ];
         return ("the firewall", string.Join(" && ", rules.Select(rule => $"iptables -I {rule} -j ACCEPT")));
     }
+
+    bool FirewalldNames(ClusterRanges ranges) =>
+        Firewalld?.Names(ranges.Pods) ?? iptables.Contains(ranges.Pods.ToString(), StringComparison.Ordinal);
 
     /// <summary>The zone accepts what pods send. The policy accepts what other machines send to them.</summary>
     static string FirewalldCommand(ClusterRanges ranges) =>
@@ -137,17 +142,17 @@ sealed partial class Firewalls
 
     static string Nft(IEnumerable<string> rules) => $"nft '{string.Join("; ", rules).Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
-    /// <summary>Whether a rule accepts the port, alone, in a list or in a range, in the syntax of nft or iptables.</summary>
-    static bool Allows(string rules, int port, string protocol) => rules.Split('\n')
-        .Where(rule => rule.Contains("accept", StringComparison.OrdinalIgnoreCase)
-            && (rule.Contains(protocol, StringComparison.Ordinal) || rule.Contains("th dport", StringComparison.Ordinal)))
-        .SelectMany(rule => Ports().Match(rule).Groups[1].Value.Split([',', ' ', '{', '}'], StringSplitOptions.RemoveEmptyEntries))
-        .Select(span => span.Split('-', ':'))
+    /// <summary>Whether a rule accepts the port, alone, in a list or in a range. iptables prints only text.</summary>
+    bool IptablesAccepts(int port, string protocol) => iptables.Split('\n')
+        .Where(rule => rule.Contains($"-p {protocol} ", StringComparison.Ordinal))
+        .Where(rule => rule.Contains("accept", StringComparison.OrdinalIgnoreCase)) // also ufw's limit, which jumps to a chain of that name
+        .SelectMany(rule => Ports().Match(rule).Groups[1].Value.Split(','))
+        .Select(span => span.Split(':'))
         .Any(ends => int.TryParse(ends[0], out var first) && int.TryParse(ends[^1], out var last) && first <= port && port <= last);
 
-    [GeneratedRegex(@"\b(drop|reject)\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@" (DROP|REJECT)\b")]
     private static partial Regex Blocking();
 
-    [GeneratedRegex(@"dports? (\{[^}]*\}|[\d,:-]+)")]
+    [GeneratedRegex(@"(?<!! )--dports? ([\d,:]+)")]
     private static partial Regex Ports();
 }
