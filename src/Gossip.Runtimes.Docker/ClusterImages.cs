@@ -14,9 +14,8 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
     /// <summary>Replicas that start together would each load the same image.</summary>
     readonly SemaphoreSlim loading = new(1);
 
-    /// <returns>The image, and the name by which the engine has it.</returns>
     /// <exception cref="NotStarted">The image is not there, and cannot be had.</exception>
-    public async Task<(ImageInspectResponse Image, string Name)> EnsureAsync(ImageRequest request, CancellationToken cancel)
+    public async Task<EngineImage> EnsureAsync(ImageRequest request, CancellationToken cancel)
     {
         var isValid = ImageName.TryRead(request.Container.Image, out var name);
         if (source is null && name.Registry == ImageName.ClusterRegistry)
@@ -26,7 +25,7 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
         try
         {
             if (await source.FindPushedAsync(request, cancel).ConfigureAwait(false) is { } pushed)
-                return (await LoadAsync(request, pushed, cancel).ConfigureAwait(false), pushed.Name);
+                return new(await LoadAsync(request, pushed, cancel).ConfigureAwait(false), pushed.Name);
         }
         catch (ImageUnavailable absent)
         {
@@ -37,24 +36,54 @@ sealed class ClusterImages(Engine engine, ImageCollector collector, IImageSource
             : await PullPinnedAsync(source, request, name, cancel).ConfigureAwait(false);
     }
 
-    async Task<(ImageInspectResponse, string)> PullPinnedAsync(
-        IImageSource pins, ImageRequest request, ImageName name, CancellationToken cancel)
+    async Task<EngineImage> PullPinnedAsync(IImageSource pins, ImageRequest request, ImageName name, CancellationToken cancel)
     {
         var pin = await pins.FindPinAsync(request, cancel).ConfigureAwait(false);
-        if (pin is not null && await engine.FindImageAsync(WithDigest(name, pin), cancel).ConfigureAwait(false) is not null)
-            return await PullByDigestAsync(pin).ConfigureAwait(false);
+        if (pin is not null && await Images.FindAsync(engine, collector, WithDigest(name, pin), cancel).ConfigureAwait(false) is not null)
+            return await PullAsync(ByDigest(request, name, pin), cancel).ConfigureAwait(false);
         var tagged = await PullAsync(request, cancel).ConfigureAwait(false);
-        // An image that was built or loaded on the engine has no digest, and is its owner's choice.
-        if (DigestsOf(tagged.Image, name) is not { Count: > 0 } digests) return tagged;
+        var digests = DigestsOf(tagged.Details, name);
+        // An image that was built or loaded on the engine is its owner's choice.
+        if (digests.Count == 0) return tagged;
+        var isFromRegistry = await IsKnownAsPulledAsync(tagged, name, digests, cancel).ConfigureAwait(false)
+            || (pin is not null && await IsInRegistryAsync(ByDigest(request, name, digests[0]), cancel).ConfigureAwait(false));
+        if (!isFromRegistry) return tagged;
         pin ??= await pins.PinAsync(request, digests, cancel).ConfigureAwait(false);
-        return digests.Contains(pin) ? (tagged.Image, WithDigest(name, pin)) : await PullByDigestAsync(pin).ConfigureAwait(false);
-
-        Task<(ImageInspectResponse, string)> PullByDigestAsync(string digest) =>
-            PullAsync(request with { Container = request.Container with { Image = WithDigest(name, digest) } }, cancel);
+        return digests.Contains(pin)
+            ? tagged with { Name = WithDigest(name, pin) }
+            : await PullAsync(ByDigest(request, name, pin), cancel).ConfigureAwait(false);
     }
 
-    async Task<(ImageInspectResponse Image, string Name)> PullAsync(ImageRequest request, CancellationToken cancel) =>
-        (await Images.EnsureAsync(engine, collector, request, cancel).ConfigureAwait(false), request.Container.Image);
+    /// <summary>
+    /// Only in Docker's classic store does a digest prove a pull or a push. Podman gives every image one, and so does containerd's store,
+    /// where it is also the image's id.
+    /// </summary>
+    async Task<bool> IsKnownAsPulledAsync(EngineImage image, ImageName name, List<string> digests, CancellationToken cancel)
+    {
+        var id = image.Details.ID;
+        if (image.IsJustPulled || digests.Exists(digest => collector.FindPulled(WithDigest(name, digest)) == id)) return true;
+        return !digests.Contains(id) && !(await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman;
+    }
+
+    /// <summary>Tells an old pull by the engine's owner, which must yield to a pin, from a build. The engine has all the layers.</summary>
+    async Task<bool> IsInRegistryAsync(ImageRequest request, CancellationToken cancel)
+    {
+        var always = request.Container with { PullPolicy = PullPolicy.Always };
+        try
+        {
+            await PullAsync(request with { Container = always, Progress = (_, _) => { }, IsWake = false }, cancel).ConfigureAwait(false);
+            return true;
+        }
+        catch (NotStarted)
+        {
+            return false;
+        }
+    }
+
+    Task<EngineImage> PullAsync(ImageRequest request, CancellationToken cancel) => Images.EnsureAsync(engine, collector, request, cancel);
+
+    static ImageRequest ByDigest(ImageRequest request, ImageName name, string digest) =>
+        request with { Container = request.Container with { Image = WithDigest(name, digest) } };
 
     async Task<ImageInspectResponse> LoadAsync(ImageRequest request, ImageExport pushed, CancellationToken cancel)
     {

@@ -31,6 +31,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
     readonly PodUseMeter meter;
     readonly PodBridges bridges;
     readonly ContainerStopper stopper;
+    readonly EngineDisks disks;
     readonly ImageCollector collector;
     readonly ClusterImages images;
     readonly BuiltInImage pauseImage;
@@ -52,10 +53,11 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
         watch = new EngineWatch(options, root, engine, labels, pods, reports, ends, bridges, watchdog, stop.Token);
         stopper = new ContainerStopper(engine, watch, ends, options.KillTimeout);
         suspender = new PodSuspender(engine, labels, stopper, watchdog, bridges);
-        collector = new ImageCollector(options, root, engine, pods, reports, stop.Token);
+        disks = new EngineDisks(options, root, engine);
+        collector = new ImageCollector(options, root, engine, disks, pods, reports, stop.Token);
         images = new ClusterImages(engine, collector, options.Images);
         access = new PodAccess(pods, new ContainerAccess(engine));
-        meter = new PodUseMeter(root, engine, labels, pods, access);
+        meter = new PodUseMeter(disks, engine, labels, pods, access);
     }
 
     /// <inheritdoc/>
@@ -296,7 +298,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
     public async Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel)
     {
         // Images go before pods are evicted for space. The wait is short, because a slow measurement delays the next one.
-        if (DiskMeter.RoomOf(root).IsLow)
+        if (disks.MeasureAll().IsLow)
             await CollectImagesAsync().WaitAsync(TimeSpan.FromSeconds(1), cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return await meter.MeasureAsync(countsProcesses, cancel).ConfigureAwait(false);
     }

@@ -14,8 +14,8 @@ namespace Gossip.Runtimes.Docker;
 /// those of the kubelet's image garbage collection.
 /// </summary>
 sealed class ImageCollector(
-    DockerRuntimeOptions options, string root, Engine engine, ConcurrentDictionary<PodRun, DockerPod> pods, RuntimeNews reports,
-    CancellationToken stop)
+    DockerRuntimeOptions options, string root, Engine engine, EngineDisks disks, ConcurrentDictionary<PodRun, DockerPod> pods,
+    RuntimeNews reports, CancellationToken stop)
 {
     const int HighPercent = 85, LowPercent = 80;
 
@@ -31,7 +31,6 @@ sealed class ImageCollector(
     readonly Lock following = new();
     readonly SemaphoreSlim collecting = new(1);
     Task events = Task.CompletedTask;
-    string? imageDirectory;
     string lastError = "";
 
     /// <summary>Ends when the runtime is disposed.</summary>
@@ -60,6 +59,13 @@ sealed class ImageCollector(
         return access.Admits(image.ID, credentials) || pods.Values.Any(pod =>
             (pod.Launch.Pod == run || (!isRecorded && pod.Launch.Namespace == @namespace))
             && pod.Containers().Any(container => container.Image == image.ID));
+    }
+
+    /// <summary>The id of the image to which a pull of this node gave that name; null if there is none.</summary>
+    public string? FindPulled(string name)
+    {
+        var wanted = NodeImages.IdOf(name);
+        return pulled.All().Find(image => image.Names.Any(own => NodeImages.IdOf(own) == wanted))?.Id;
     }
 
     /// <summary>Runs a pull, and records the image if the pull brought it to the engine.</summary>
@@ -94,6 +100,7 @@ sealed class ImageCollector(
         foreach (var container in pods.Values.SelectMany(pod => pod.Containers())) pulled.MarkUsed(container.Image);
         try
         {
+            await disks.LocateAsync(stop).ConfigureAwait(false);
             if (pulled.All() is not { Count: > 0 } images) return;
             FollowEvents();
             await Engine.WithTimeoutAsync(token => FreeAsync(images, token), RequestTimeout, null, stop).ConfigureAwait(false);
@@ -112,11 +119,7 @@ sealed class ImageCollector(
     /// <returns>How many were removed.</returns>
     async Task<int> FreeAsync(List<PulledImage> images, CancellationToken cancel)
     {
-        // A remote engine's directory is not on this machine.
-        imageDirectory ??= (await engine.InfoAsync(cancel).ConfigureAwait(false)).DockerRootDir is var path && Directory.Exists(path)
-            ? path
-            : root;
-        var (disk, removed) = (options.MeasureDisk(imageDirectory), 0);
+        var (disk, removed) = (disks.MeasureImages(), 0);
         if (UsedPercent(disk) < HighPercent) return 0;
         if ((options.Images is { } store ? store.OfSleepers() : []) is not { } sleeping) return 0;
         HashSet<string>? used = null;
@@ -126,7 +129,7 @@ sealed class ImageCollector(
             used ??= [.. (await engine.ListAsync([], cancel).ConfigureAwait(false)).Select(container => container.ImageID)];
             if (used.Contains(image.Id) || !await TryRemoveAsync(image, sleeping, cancel).ConfigureAwait(false)) continue;
             removed++;
-            disk = options.MeasureDisk(imageDirectory);
+            disk = disks.MeasureImages();
             if (UsedPercent(disk) <= LowPercent) break;
         }
         return removed;
@@ -143,7 +146,8 @@ sealed class ImageCollector(
         }
         var wanted = pods.Values.SelectMany(pod => pod.Launch.Template.AllContainers).Select(spec => NodeImages.IdOf(spec.Image));
         if (wanted.Intersect(names.Select(NodeImages.IdOf)).Any() || pulled.Find(image.Id) is null) return false;
-        if (sleeping.Any(needed => names.Exists(name => IsNameOf(needed, name)))) return false;
+        // An image whose tag has moved may have no name any more, and is found by the digest that we recorded.
+        if (sleeping.Any(needed => (needed.Digest is null ? names : [.. image.Names]).Exists(name => IsNameOf(needed, name)))) return false;
         try
         {
             // Without force, an image with several names can only be removed name by name.

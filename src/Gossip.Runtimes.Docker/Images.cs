@@ -16,11 +16,18 @@ sealed class NotStarted(string reason, string message) : Exception(message)
     public string Reason => reason;
 }
 
+/// <param name="Name">By which the engine has it.</param>
+sealed record EngineImage(ImageInspectResponse Details, string Name)
+{
+    /// <summary>A registry has served it for this very request.</summary>
+    public bool IsJustPulled { get; init; }
+}
+
 /// <summary>Sees to it that a container's image is there, as its pull policy says.</summary>
 static class Images
 {
     /// <exception cref="NotStarted">It is not there and cannot be.</exception>
-    public static async Task<ImageInspectResponse> EnsureAsync(
+    public static async Task<EngineImage> EnsureAsync(
         Engine engine, ImageCollector collector, ImageRequest request, CancellationToken cancel)
     {
         var (launch, container, all, progress) = request;
@@ -32,8 +39,8 @@ static class Images
         {
             // A tag may have come to mean someone else's private image.
             var hasRunIt = request.IsWake && name.Digest.Length > 0;
-            if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } present
-                && (hasRunIt || collector.IsOpenTo(present, launch.Pod, launch.Namespace, credentials)))
+            if (await FindAsync(engine, collector, image, cancel).ConfigureAwait(false) is { } present
+                && (hasRunIt || collector.IsOpenTo(present.Details, launch.Pod, launch.Namespace, credentials)))
             {
                 progress("Pulled", $"Container image \"{image}\" already present on machine");
                 return present;
@@ -52,7 +59,15 @@ static class Images
             return (found, [accepted]);
         }, cancel).ConfigureAwait(false);
         progress("Pulled", $"Successfully pulled image \"{image}\"");
-        return pulled;
+        return new EngineImage(pulled, image) { IsJustPulled = true };
+    }
+
+    /// <summary>Also finds a digest whose tag has moved since our pull. Podman and containerd then know it only by its id.</summary>
+    public static async Task<EngineImage?> FindAsync(Engine engine, ImageCollector collector, string image, CancellationToken cancel)
+    {
+        if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } named) return new EngineImage(named, image);
+        if (!ImageName.TryRead(image, out var name) || name.Digest.Length == 0 || collector.FindPulled(image) is not { } id) return null;
+        return await engine.FindImageAsync(id, cancel).ConfigureAwait(false) is { } unnamed ? new EngineImage(unnamed, id) : null;
     }
 
     /// <summary>

@@ -9,12 +9,12 @@ namespace Gossip.Runtimes.Docker;
 /// <summary>What pods use of the disk and of processes.</summary>
 /// <remarks>What the engine keeps of a container's output is not counted: it has a bound of its own.</remarks>
 sealed class PodUseMeter(
-    string root, Engine engine, ContainerLabels labels, ConcurrentDictionary<PodRun, DockerPod> pods, PodAccess access)
+    EngineDisks disks, Engine engine, ContainerLabels labels, ConcurrentDictionary<PodRun, DockerPod> pods, PodAccess access)
 {
     /// <inheritdoc cref="IPodRuntime.MeasureAsync"/>
     public async Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel)
     {
-        var room = DiskMeter.RoomOf(root);
+        var room = disks.MeasureAll();
         var sizes = room.IsLow || pods.Values.Any(pod => pod.Launch.Template.Containers.Any(container => container.Limits.Disk.Value > 0))
             ? await LayersAsync(cancel).ConfigureAwait(false)
             : [];

@@ -9,6 +9,9 @@ namespace Gossip.Tests.Engines;
 /// <param name="machine">Words before a command that put it on another machine's network, where the engine is to be.</param>
 public sealed class DockerEngine(params string[] machine) : TestEngine
 {
+    static readonly string CurrentPrograms =
+        Path.Combine(Environment.GetEnvironmentVariable("GOSSIP_CURRENT_DOCKER") ?? "/opt/gossip-tools/docker", "bin");
+
     static readonly Lazy<bool> hasCdi = new(() =>
     {
         using var help = TestProcess.Start(new ProcessStartInfo("dockerd", "--help") { RedirectStandardOutput = true })!;
@@ -24,10 +27,19 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
     public static string? Obstacle { get; } = Missing("dockerd", "containerd", "runc", "ip", "iptables");
 
     /// <summary>Debian 12's does not, and that of scripts/test-current-docker does.</summary>
-    public static bool HasCdi => hasCdi.Value;
+    public bool HasCdi => IsCurrent || hasCdi.Value;
+
+    public static string? CurrentObstacle { get; } =
+        Obstacle ?? (File.Exists($"{CurrentPrograms}/dockerd") ? null : "run scripts/install-test-tools with GOSSIP_FULL=1");
+
+    /// <summary>The engine of scripts/test-current-docker, with containerd's image store.</summary>
+    public bool IsCurrent { get; init; }
 
     /// <summary>Further arguments of dockerd.</summary>
     public string[] Options { get; init; } = [];
+
+    Dictionary<string, string> Variables =>
+        IsCurrent ? new() { ["PATH"] = $"{CurrentPrograms}:{Environment.GetEnvironmentVariable("PATH")}" } : [];
 
     string Bridge => FormattableString.Invariant($"gsp{Environment.ProcessId % 100_000}x{number}");
 
@@ -35,7 +47,8 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
 
     public override async Task StartAsync()
     {
-        Start("containerd", [], "containerd", "--root", At("containerd"), "--state", At("containerd-state"), "--address", At("containerd.sock"), "--log-level", "error");
+        Start("containerd", Variables, "containerd", "--root", At("containerd"), "--state", At("containerd-state"),
+            "--address", At("containerd.sock"), "--log-level", "error");
         await UntilAsync(() => Task.FromResult(File.Exists(At("containerd.sock"))), "containerd");
         if (machine.Length == 0) await MakeBridgeAsync();
         await StartEngineAsync();
@@ -58,11 +71,12 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
     public async Task StartEngineAsync()
     {
         File.Delete(At("engine.pid"));
-        daemon = Start("dockerd", [],
+        daemon = Start("dockerd", Variables,
         [
             .. machine, "dockerd", "--containerd", At("containerd.sock"), "--data-root", At("data"), "--exec-root", At("exec"),
             "--pidfile", At("engine.pid"), "--host", $"unix://{Socket}", "--live-restore", "--log-level", "warn", .. Options,
             .. HasCdi ? (string[])["--cdi-spec-dir", At("cdi")] : [],
+            .. IsCurrent ? (string[])["--feature", "containerd-snapshotter=true"] : [],
             .. machine.Length == 0 ? (string[])["--bridge", Bridge, "--iptables=false"] : [],
         ]);
         await UntilAnswersAsync();

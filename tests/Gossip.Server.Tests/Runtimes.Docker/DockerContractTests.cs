@@ -7,13 +7,46 @@ using Gossip.Tests.Runtimes;
 
 namespace Gossip.Runtimes.Docker.Tests;
 
+/// <summary>The machine's Docker, with the image store that is its default.</summary>
 [SystemTest]
-public sealed class DockerContractTests(DockerFixture fixture) : EngineHostContract(fixture), IClassFixture<DockerFixture>
+public sealed class DockerContractTests(DockerFixture fixture) : DockerContract(fixture), IClassFixture<DockerFixture>;
+
+/// <summary>A current Docker with containerd's image store, which is the default from Docker 29 on.</summary>
+[SystemTest]
+public sealed class ContainerdStoreContractTests(ContainerdStoreFixture fixture)
+    : DockerContract(fixture), IClassFixture<ContainerdStoreFixture>;
+
+public abstract class DockerContract(EngineFixture fixture) : EngineHostContract(fixture)
 {
     DockerEngine Docker => (DockerEngine)Engine;
 
     /// <summary>Debian 12's Docker gives a privileged container every capability, and fails where root lacks one.</summary>
-    protected override bool RunsPrivileged => DockerEngine.HasCdi;
+    protected override bool RunsPrivileged => Docker.HasCdi;
+
+    [Fact]
+    public async Task The_disk_that_has_the_images_is_watched()
+    {
+        // The fixture gives Docker's directory and containerd's a file system each.
+        var isInContainerd = (await Engine.Client.System.GetSystemInfoAsync()).Driver == "overlayfs";
+        var directory = $"{Engine.Folder}/{(isInContainerd ? "containerd" : "data")}";
+        using var engine = new Engine(Engine.Endpoint);
+        var disks = new EngineDisks(new DockerRuntimeOptions(Folder, NodeId.Of("node-1"), Engine.Endpoint, "127.0.0.1"), Folder, engine);
+        await disks.LocateAsync(default);
+        await ((DockerPodRuntime)Runtime).CollectImagesAsync();
+        var before = new DriveInfo(directory);
+        var (size, used) = (before.TotalSize, before.TotalSize - before.TotalFreeSpace);
+
+        await Fixture.Machine.RunAsync($"mount -o remount,size={used + (used / 20)} {directory}");
+        try
+        {
+            Assert.True(disks.MeasureImages().IsLow);
+            Assert.True((await Runtime.MeasureAsync(countsProcesses: false, default))!.Disk.IsLow);
+        }
+        finally
+        {
+            await Fixture.Machine.RunAsync($"mount -o remount,size={size} {directory}");
+        }
+    }
 
     [Fact]
     public async Task A_singleton_dies_with_its_lease_while_the_engine_is_down()

@@ -19,7 +19,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     protected string Folder { get; } = Directory.CreateTempSubdirectory("gossip-docker-").FullName;
     protected virtual string EngineName => RuntimeNames.Docker;
     protected override string CdiDirectory => $"{engine.Folder}/cdi";
-    protected override bool HasCdi => EngineName == RuntimeNames.Docker && DockerEngine.HasCdi;
+    protected override bool HasCdi => engine is DockerEngine { HasCdi: true };
     protected TestEngine Engine => engine;
     protected EngineFixture Fixture => fixture;
 

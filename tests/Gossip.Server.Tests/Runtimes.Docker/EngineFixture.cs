@@ -51,6 +51,9 @@ public abstract class EngineFixture(string? obstacle, Func<string[], TestEngine>
 
 public sealed class DockerFixture() : EngineFixture(DockerEngine.Obstacle, machine => new DockerEngine(machine));
 
+public sealed class ContainerdStoreFixture() : EngineFixture(
+    FullRun.Obstacle(FullRun.SecondVersion) ?? DockerEngine.CurrentObstacle, machine => new DockerEngine(machine) { IsCurrent = true });
+
 public sealed class PodmanFixture()
     : EngineFixture(FullRun.Obstacle(FullRun.SecondVersion) ?? PodmanEngine.Obstacle, machine => new PodmanEngine(machine));
 

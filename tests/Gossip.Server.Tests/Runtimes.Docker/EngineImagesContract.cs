@@ -35,21 +35,72 @@ public abstract class EngineImagesContract(EngineFixture fixture) : EngineContra
         await using var cluster = await ImageCluster.StartAsync(1);
         using var registry = new RegistryStub(Fixture.Machine, "user", "secret", await TestImage.ToolsTreeAsync());
         var (image, login) = ($"{registry.Host}/moving/tools:latest", new RegistryCredential(registry.Host, "user", "secret"));
-        // No node takes these pods, so the test starts them itself.
-        await cluster.WriteAsync(DeploymentKind.Kind, "web", $$"""
-            {"spec.replicas": 2, "spec.template": {"spec": {"nodeName": "none", "containers": [{"name": "main", "image": "{{image}}"}]} } }
-            """);
-        var replicas = (await cluster.Nodes["n1"].LookAsync()).Pods;
-        ImageSource = cluster["n1"];
-        await RestartRuntimeAsync();
+        var replicas = await ReplicasAsync(cluster, image);
         PodLaunch Pod() => Launch(Shell("main", "printf $VERSION") with { Image = image, PullPolicy = PullPolicy.Always });
 
         registry.Publish("""{"Env":["VERSION=first"]}""");
-        Assert.Equal("first", await OutputOfAsync(Pod() with { Pod = new PodRun(replicas[0].Id, new Epoch(1)) }, login));
+        Assert.Equal("first", await OutputOfAsync(Pod() with { Pod = replicas[0] }, login));
         registry.Publish("""{"Env":["VERSION=second"]}""");
 
         Assert.Equal("second", await OutputOfAsync(Pod(), login));
-        Assert.Equal("first", await OutputOfAsync(Pod() with { Pod = new PodRun(replicas[1].Id, new Epoch(1)) }, login));
+        Assert.Equal("first", await OutputOfAsync(Pod() with { Pod = replicas[1] }, login));
+    }
+
+    [Fact]
+    public async Task A_replica_runs_the_pinned_digest_after_its_tag_has_moved_and_the_registry_has_gone()
+    {
+        await using var cluster = await ImageCluster.StartAsync(1);
+        PodRun[] replicas;
+        string image;
+        RegistryCredential login;
+        using (var registry = new RegistryStub(Fixture.Machine, "user", "secret", await TestImage.ToolsTreeAsync()))
+        {
+            (image, login) = ($"{registry.Host}/gone/tools:1", new RegistryCredential(registry.Host, "user", "secret"));
+            replicas = await ReplicasAsync(cluster, image);
+            registry.Publish("""{"Env":["VERSION=pinned"]}""");
+            Assert.Equal("pinned", await OutputOfAsync(VersionPod(image) with { Pod = replicas[0] }, login));
+        }
+        await BuildAsync(image, "rebuilt");
+
+        Assert.Equal("pinned", await OutputOfAsync(VersionPod(image) with { Pod = replicas[1] }, login));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_replica_runs_an_image_that_was_built_again_on_the_engine(bool hasStoredPin)
+    {
+        await using var cluster = await ImageCluster.StartAsync(1);
+        var image = $"localhost/built-{(hasStoredPin ? "pinned" : "free")}:1";
+        var replicas = await ReplicasAsync(cluster, image);
+        await BuildAsync(image, "first");
+        var first = VersionPod(image) with { Pod = replicas[0] };
+        var request = new ImageRequest(first, first.Template.Containers[0], [], (_, _) => { });
+        Assert.Equal("first", await OutputOfAsync(first));
+        Assert.Null(await ImageSource!.FindPinAsync(request, default));
+        // An earlier release stored the digest of a build, which no registry has.
+        if (hasStoredPin) await ImageSource.PinAsync(request, [await IdOfAsync(image)], default);
+
+        await BuildAsync(image, "second");
+
+        Assert.Equal("second", await OutputOfAsync(VersionPod(image) with { Pod = replicas[1] }));
+    }
+
+    [Fact]
+    public async Task An_image_that_the_owner_pulled_earlier_yields_to_the_pin()
+    {
+        await using var cluster = await ImageCluster.StartAsync(1);
+        using var registry = new RegistryStub(Fixture.Machine, "user", "secret", await TestImage.ToolsTreeAsync());
+        var (image, login) = ($"{registry.Host}/stale/tools:1", new RegistryCredential(registry.Host, "user", "secret"));
+        var launch = VersionPod(image) with { Pod = (await ReplicasAsync(cluster, image))[0] };
+        registry.Publish("""{"Env":["VERSION=stale"]}""");
+        await Engine.Client.Images.CreateImageAsync(
+            new() { FromImage = $"{registry.Host}/stale/tools", Tag = "1" },
+            new() { Username = "user", Password = "secret", ServerAddress = registry.Host }, new Complaints());
+        var current = registry.Publish("""{"Env":["VERSION=current"]}""");
+        await ImageSource!.PinAsync(new ImageRequest(launch, launch.Template.Containers[0], [], (_, _) => { }), [current], default);
+
+        Assert.Equal("current", await OutputOfAsync(launch, login));
     }
 
     [Fact]
@@ -87,6 +138,23 @@ public abstract class EngineImagesContract(EngineFixture fixture) : EngineContra
         var byId = Launch(Shell("main", "true") with { Image = id, PullPolicy = PullPolicy.Never });
         Assert.Equal("ErrImageNeverPull", await RefusalOfAsync(byId));
     }
+
+    /// <summary>The two pods of a Deployment. No node takes them, so the test starts them itself.</summary>
+    async Task<PodRun[]> ReplicasAsync(ImageCluster cluster, string image)
+    {
+        await cluster.WriteAsync(DeploymentKind.Kind, "web", $$"""
+            {"spec.replicas": 2, "spec.template": {"spec": {"nodeName": "none", "containers": [{"name": "main", "image": "{{image}}"}]} } }
+            """);
+        ImageSource = cluster["n1"];
+        await RestartRuntimeAsync();
+        return [.. (await cluster.Nodes["n1"].LookAsync()).Pods.Select(pod => new PodRun(pod.Id, new Epoch(1)))];
+    }
+
+    PodLaunch VersionPod(string image) =>
+        Launch(Shell("main", "printf $VERSION") with { Image = image, PullPolicy = PullPolicy.IfNotPresent });
+
+    async Task BuildAsync(string image, string version) =>
+        await Engine.Client.ImportAsync(image, await TestImage.ToolsTreeAsync(), $"ENV VERSION={version}");
 
     async Task<string> IdOfAsync(string image) => (await Engine.Client.Images.InspectImageAsync(image)).ID;
 
