@@ -57,7 +57,7 @@ static class OciRuntime
             if (problem is null)
             {
                 var runtime = Create(options, facts.Images);
-                if (IsolationTools.SupportOf(runc).LimitsProblem is { } limits)
+                if (ImageSelfTest.SupportOf(runc).LimitsProblem is { } limits)
                     facts.SetCondition(new NodeCondition("ProcessLimits", "False", "CgroupControllerMissing", limits));
                 return runtime;
             }
@@ -80,6 +80,7 @@ static class OciRuntime
             Isolation = ProcessIsolation.Namespaces,
             HostAddress = IPAddress.Parse(facts.Address.Host).ToString(),
             Runc = runc,
+            SelfTest = ImageSelfTest.SupportOf,
             PublishesEverywhere = true,
             Addresses = PodAddresses.Of(facts),
         };

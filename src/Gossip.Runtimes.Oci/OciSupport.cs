@@ -15,7 +15,7 @@ sealed record OciProblem(string Reason, string Cause, string Fix)
 /// <summary>Checks what the OCI runtime needs.</summary>
 static class OciSupport
 {
-    const string RuncFix = "A node in a container needs --privileged. Otherwise correct this, or install Docker or Podman.";
+    const string RuncFix = "Correct this and restart the node, or install Docker or Podman.";
 
     /// <summary>What can be told without running anything; null for root on Linux with runc.</summary>
     public static OciProblem? Missing(string? runc) =>
@@ -24,15 +24,21 @@ static class OciSupport
         : runc is null ? new("RuncMissing", "runc is not installed", "Install runc, and restart the node.")
         : null;
 
-    /// <summary>Mounts an overlay where pods would have theirs, and runs a test container. Null if both work.</summary>
+    /// <summary>Runs a test container, and mounts an overlay where pods would have theirs. Null if both work.</summary>
     /// <param name="data">The node's data directory, which need not exist yet.</param>
-    public static OciProblem? Check(string data, string? runc) => Missing(runc) ?? CheckOverlay(data)
-        ?? (IsolationTools.SupportOf(runc).Problem is { } problem ? new("RuncFailed", problem, RuncFix) : null);
+    public static OciProblem? Check(string data, string? runc) => Missing(runc) ?? CheckContainer(runc) ?? CheckOverlay(data);
 
-    static OciProblem? CheckOverlay(string data)
+    /// <summary>It comes first: a node that may not mount at all would otherwise blame its data directory.</summary>
+    static OciProblem? CheckContainer(string? runc)
     {
         if (Environment.OSVersion.Version < new Version(5, 6))
             return new("KernelTooOld", "the kernel is older than Linux 5.6", "Upgrade it, or install Docker or Podman.");
+        if (ImageSelfTest.SupportOf(runc) is not { Problem: { } problem } support) return null;
+        return new(support.Fix == IsolationAdvice.LoadOverlay ? "OverlayMissing" : "RuncFailed", problem, support.Fix ?? RuncFix);
+    }
+
+    static OciProblem? CheckOverlay(string data)
+    {
         var directory = VolumeCalls.RealPath(data);
         while (!Directory.Exists(directory)) directory = Path.GetDirectoryName(directory)!;
         // In the runtime's own directory, if there is one: its next start removes what a crash leaves there.
@@ -47,8 +53,6 @@ static class OciSupport
         {
             if (DiskMeter.RoomOf(directory).Free.Value < 1 << 20) return null; // a full disk is no reason to stop the node's pods
             var type = HiddenPaths.MountOf(directory, MountTable.Read()).Type;
-            if (!File.ReadAllText("/proc/filesystems").Contains("\toverlay\n", StringComparison.Ordinal))
-                return new("OverlayMissing", "the kernel has no overlayfs", "Run `modprobe overlay`, and restart the node.");
             return new("OverlayFailed", type == "overlay"
                 ? $"the data directory {data} is itself on overlayfs"
                 : $"overlayfs cannot use the data directory {data}, which is on {type} ({error.Message})",

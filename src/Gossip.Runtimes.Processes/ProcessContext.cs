@@ -89,11 +89,11 @@ sealed class ProcessContext : IDisposable
             ? IsolationSupport.Failed($"isolating pods needs a directory without `:`, `,`, `\\` and quotes in its path; {Root} has one")
             : Hidden.Select(VolumeCalls.RealPath).Contains("/")
             ? IsolationSupport.Failed("isolating pods needs a data directory other than /")
-            : IsolationTools.SupportOf(Options.Runc);
+            : Options.SelfTest(Options.Runc);
         if (support.Problem is { } problem)
         {
             if (IsolationTools.IsRequired(Options.Isolation, Options.Runc))
-                throw new PlatformNotSupportedException($"{problem}. {IsolationSupport.OptOut}");
+                throw new PlatformNotSupportedException($"{problem}. {support.Advice}");
             Reports.Note(NoteLevel.Warning, "PodsNotIsolated", RuntimeNames.Process, $"{problem}; process pods run as plain processes");
             return false;
         }

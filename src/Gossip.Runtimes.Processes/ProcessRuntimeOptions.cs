@@ -28,6 +28,9 @@ sealed record ProcessRuntimeOptions(
     /// <summary>The path of runc; null if it is not installed.</summary>
     internal string? Runc { get; init; } = IsolationTools.Runc;
 
+    /// <summary>Takes the path of runc, and runs a container of the runtime's kind.</summary>
+    internal Func<string?, IsolationSupport> SelfTest { get; init; } = IsolationTools.SupportOf;
+
     internal PodPolicy Policy { get; init; } = PodPolicy.Default;
 
     internal Action<NodeCondition>? SetCondition { get; init; }

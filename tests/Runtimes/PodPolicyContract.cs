@@ -8,7 +8,7 @@ using Gossip.Runtimes.Pods;
 namespace Gossip.Tests.Runtimes;
 
 /// <summary>What the node decides for its containers: hidden files, OOM scores and devices.</summary>
-public abstract class PodPolicyContract : PodSuspensionContract
+public abstract class PodPolicyContract : PodCgroupsContract
 {
     readonly DirectoryInfo machine = Directory.CreateTempSubdirectory("gossip-machine-");
 
@@ -18,8 +18,6 @@ public abstract class PodPolicyContract : PodSuspensionContract
         CdiDirectories = [CdiDirectory],
     };
 
-    protected virtual bool HasOwnFiles => true;
-    protected virtual bool RunsPrivileged => HasOwnFiles;
     protected virtual bool HasCdi => HasOwnFiles;
     protected virtual string CdiDirectory => $"{Machine}/cdi";
     string Machine => machine.FullName;

@@ -50,7 +50,7 @@ static class RuntimeCheck
         if (support.Problem is { } problem)
         {
             var detail = $"no process pods can run{(runc is null ? "" : $" with {runc}")}: {problem}";
-            return [Finding.Error("runc", detail, IsolationSupport.OptOut + ".")];
+            return [Finding.Error("runc", detail, support.Advice + ".")];
         }
         var cgroups = IsolationTools.FindGroups("/") is { IsUnified: true } ? "v2" : "v1";
         return

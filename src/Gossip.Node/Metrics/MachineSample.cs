@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Primitives;
 
@@ -16,7 +17,8 @@ sealed record MachineSample(TimeSpan Cpu, long WorkingSet, double Cores, long Me
     public long Unreclaimable { get; init; } = WorkingSet;
 
     /// <summary>Tells this machine from others. A container or a unit with limits is a machine of its own.</summary>
-    public string Identity { get; init; } = Environment.MachineName;
+    /// <remarks>On Windows, <see cref="Environment.MachineName"/> has only the first 15 characters.</remarks>
+    public string Identity { get; init; } = Dns.GetHostName();
 
     public MachineUsage Usage => new(Cpu, new Bytes(Unreclaimable), at) { Machine = StableHash.Of($"{Identity} {Size}"), Size = Size };
 

@@ -112,7 +112,7 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
             // --keep leaves the cgroup, which tells whether the program ran out of memory.
             .. CleanStart.Of(Runc), .. log.Options, "run", "--keep", .. container,
         ];
-        await ContainerShell.StartImageAsync(Folder, attempt, words, Group.MembersPath, Folder.Input(spec), PodLease.Of(pod))
+        await ContainerShell.StartImageAsync(Folder, attempt, words, Group.MembersFolder, Folder.Input(spec), PodLease.Of(pod))
             .ConfigureAwait(false);
         var shell = Folder.ReadStart()?.Process ?? throw new IOException($"cannot record the container in {Folder.Path}");
         var (ended, waited) = (context.Watcher.EndOf(shell), Stopwatch.StartNew());

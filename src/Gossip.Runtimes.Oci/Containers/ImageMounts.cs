@@ -54,17 +54,27 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
         return new JsonArray([.. ordered.Select(one => one.Mount)]);
     }
 
+    /// <summary>The kernel's file systems, which every container has.</summary>
+    /// <param name="sharedMemory">The source of <c>/dev/shm</c>; null to leave out all of <c>/dev</c>.</param>
+    public static IEnumerable<JsonObject> Kernels(bool isPrivileged, string? sharedMemory)
+    {
+        var access = isPrivileged ? "" : ",ro";
+        yield return ContainerConfig.Mount("proc", "/proc", "proc", Inert);
+        yield return ContainerConfig.Mount("sysfs", "/sys", "sysfs", Inert + access);
+        yield return ContainerConfig.Mount("cgroup", "/sys/fs/cgroup", "cgroup", Inert + access);
+        if (sharedMemory is null) yield break;
+        yield return ContainerConfig.Mount("tmpfs", "/dev", "tmpfs", "mode=755,size=64m,nosuid");
+        yield return ContainerConfig.Mount("devpts", "/dev/pts", "devpts", "newinstance,ptmxmode=0666,mode=620,gid=5,nosuid,noexec");
+        yield return ContainerConfig.Mount("mqueue", "/dev/mqueue", "mqueue", Inert);
+        yield return ContainerConfig.Mount(sharedMemory, "/dev/shm", "bind", "rbind,rw,rprivate");
+    }
+
     void AddKernels()
     {
-        var access = spec.Security.Privileged ? "" : ",ro";
-        Add("proc", "/proc", "proc", Inert);
-        Add("sysfs", "/sys", "sysfs", Inert + access);
-        Add("cgroup", "/sys/fs/cgroup", "cgroup", Inert + access);
-        if (mounts.Exists(one => one.Target == "/dev")) return; // mount points would be created in the machine's
-        Add("tmpfs", "/dev", "tmpfs", "mode=755,size=64m,nosuid");
-        Add("devpts", "/dev/pts", "devpts", "newinstance,ptmxmode=0666,mode=620,gid=5,nosuid,noexec");
-        Add("mqueue", "/dev/mqueue", "mqueue", Inert);
-        Bind(Template.HostIpc ? "/dev/shm" : new PodMemory(pod.Folder).Shared, "/dev/shm", isReadOnly: false);
+        var hasMachineDevices = mounts.Exists(one => one.Target == "/dev"); // mount points would be created in the machine's
+        var sharedMemory = Template.HostIpc ? "/dev/shm" : new PodMemory(pod.Folder).Shared;
+        foreach (var mount in Kernels(spec.Security.Privileged, hasMachineDevices ? null : sharedMemory))
+            mounts.Add(((string)mount["destination"]!, mount));
     }
 
     void AddVolume(VolumeMount mount)

@@ -26,7 +26,12 @@ static class ContainerShell
         read -r gossip_self </proc/$$/stat
         printf '%s\n%s\n%s\n' "$gossip_attempt" "$gossip_boot" "$gossip_self" >"$gossip_folder/pid" || exit 126
         exec <>"$gossip_input" 3>>"$gossip_folder/log"
-        kill_group() { while read -r member; do kill -KILL "$member"; done <"$gossip_members"; } 2>/dev/null
+        kill_below() {
+            [ -f "$1/cgroup.procs" ] || return 0
+            while read -r member; do kill -KILL "$member"; done <"$1/cgroup.procs"
+            for below in "$1"/*/ "$1"/.[!.]*/ "$1"/..?*/; do kill_below "${below%/}"; done
+        }
+        kill_group() { [ -z "$gossip_members" ] || kill_below "$gossip_members"; } 2>/dev/null
 
         """;
 
@@ -147,7 +152,7 @@ static class ContainerShell
 
     /// <inheritdoc cref="StartPlainAsync"/>
     /// <param name="words">What makes the container, and passes on two descriptors: 3 for the exit code, 4 for the log.</param>
-    /// <param name="members">The file that lists the processes of its cgroup.</param>
+    /// <param name="members">The directory of its cgroup.</param>
     public static Task StartIsolatedAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease) =>
         LogCopier.WithPipeAsync(
@@ -155,7 +160,7 @@ static class ContainerShell
 
     /// <summary>Returns once the container is recorded on disk and runc is about to run.</summary>
     /// <param name="words">The shim or runc, which exits when the container does.</param>
-    /// <param name="members">The file that lists the processes of its cgroup. An image's programs do not carry the mark.</param>
+    /// <param name="members">The directory of its cgroup. An image's programs do not carry the mark.</param>
     public static Task StartImageAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease) =>
         StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, members, RunImage);

@@ -21,8 +21,8 @@ sealed class Cgroup(CgroupTree tree, string name)
 
     public IEnumerable<string> Folders => tree.Folders(name);
 
-    /// <summary>The file that lists its processes.</summary>
-    public string MembersPath => At(tree.Membership, "cgroup.procs");
+    /// <summary>Its processes are listed in this directory and in those below.</summary>
+    public string MembersFolder => tree.Folder(tree.Membership, name);
 
     public void Create()
     {
@@ -100,9 +100,10 @@ sealed class Cgroup(CgroupTree tree, string name)
 
     string WeightFile => tree.IsUnified ? "cpu.weight" : "cpu.shares";
 
-    /// <summary>How often the kernel killed for want of memory.</summary>
-    public long OutOfMemoryKills =>
-        tree.Has("memory") ? Field(At("memory", tree.IsUnified ? "memory.events" : "memory.oom_control"), "oom_kill") : 0;
+    /// <summary>How often the kernel killed for want of memory. Version 1 counts that only in the victim's own group.</summary>
+    public long OutOfMemoryKills => !tree.Has("memory") ? 0
+        : tree.IsUnified ? Field(At("memory", "memory.events"), "oom_kill")
+        : Subtree(tree.Folder("memory", name)).Sum(folder => Field($"{folder}/memory.oom_control", "oom_kill"));
 
     /// <summary>Null if the kernel does not count it. In version 2 it does so even without the cpu controller.</summary>
     public TimeSpan? Cpu => tree.IsUnified ? TimeSpan.FromMicroseconds(Field(At(tree.Membership, "cpu.stat"), "usage_usec"))
@@ -135,10 +136,15 @@ sealed class Cgroup(CgroupTree tree, string name)
         };
     }
 
-    /// <summary>Those of the group itself, as this machine numbers them; empty when there is no group.</summary>
-    public List<int> Processes() =>
-        [.. Read(MembersPath).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => int.Parse(line, CultureInfo.InvariantCulture))];
+    /// <summary>As this machine numbers them, also those in groups that a container has made below. Empty if there is no group.</summary>
+    public List<int> Processes()
+    {
+        HashSet<int> pids = []; // one that moves down meanwhile is listed twice
+        foreach (var folder in Subtree(MembersFolder))
+            foreach (var line in Read($"{folder}/cgroup.procs").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                pids.Add(int.Parse(line, CultureInfo.InvariantCulture));
+        return [.. pids];
+    }
 
     /// <summary>
     /// The first process of a container, which is number 1 in its own namespace, or the oldest where it is in the machine's or another
@@ -148,10 +154,15 @@ sealed class Cgroup(CgroupTree tree, string name)
     {
         get
         {
-            var numbers = Processes().ConvertAll(pid => (Pid: pid, InEach: NumbersOf(pid)));
-            foreach (var (pid, inEach) in numbers)
-                if (inEach is [_, .., "1"]) return pid;
-            return ProcessTable.Oldest(numbers.Select(one => ProcessTable.Find(one.Pid)).OfType<ProcessStat>())?.Pid;
+            var pids = Processes();
+            foreach (var pid in pids)
+            {
+                var status = Read(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/status")).Split('\n');
+                if (ValuesOf(status, "NSpid:") is not [_, .., "1"] || ValuesOf(status, "PPid:") is not [var parent]) continue;
+                // A container inside this one has a number 1 too, but its parent is in the group.
+                if (!pids.Contains(int.Parse(parent, CultureInfo.InvariantCulture))) return pid;
+            }
+            return ProcessTable.Oldest(pids.Select(ProcessTable.Find).OfType<ProcessStat>())?.Pid;
         }
     }
 
@@ -161,28 +172,44 @@ sealed class Cgroup(CgroupTree tree, string name)
     {
         for (var waited = 0; ; waited += 5)
         {
-            var processes = WithThoseBelow().SelectMany(group => group.Processes())
-                .Where(pid => ProcessTable.Find(pid) is { IsAlive: true }).ToList();
+            var processes = Processes().FindAll(pid => ProcessTable.Find(pid) is { IsAlive: true });
             if (processes.Count == 0) return true;
             if (waited > KilledWithin) return false;
             foreach (var pid in processes) Libc.Signal(pid, Libc.Kill);
+            Thaw();
             await Task.Delay(waited == 0 ? 1 : 5).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>In version 1 a frozen process, such as one of a paused container inside this one, dies only once it is thawed.</summary>
+    void Thaw()
+    {
+        if (!tree.Has("freezer")) return;
+        foreach (var folder in Subtree(tree.Folder("freezer", name)))
+            try
+            {
+                if (Read($"{folder}/freezer.self_freezing") == "1\n") File.WriteAllText($"{folder}/freezer.state", "THAWED");
+            }
+            catch (IOException)
+            {
+                // The group has just been removed.
+            }
     }
 
     /// <summary>With those below. Empty groups only; false when one is not.</summary>
     public bool Remove()
     {
         var gone = true;
-        foreach (var group in WithThoseBelow().Reverse())
-            foreach (var folder in group.Folders)
-                gone &= !Directory.Exists(folder) || Libc.RemoveFolder(folder);
+        foreach (var folder in Folders.SelectMany(Subtree).Reverse()) gone &= !Directory.Exists(folder) || Libc.RemoveFolder(folder);
         return gone;
     }
 
-    IEnumerable<Cgroup> WithThoseBelow() => Folders.Where(Directory.Exists).SelectMany(Children)
-        .Select(path => tree.Group($"{name}/{System.IO.Path.GetFileName(path)}")).DistinctBy(group => group.Name)
-        .SelectMany(group => group.WithThoseBelow()).Prepend(this);
+    /// <summary>Parents first. Children are listed after their parent was visited, so a process that moves down is not missed.</summary>
+    static IEnumerable<string> Subtree(string folder)
+    {
+        yield return folder;
+        foreach (var below in Children(folder).SelectMany(Subtree)) yield return below;
+    }
 
     static string[] Children(string folder)
     {
@@ -190,13 +217,12 @@ sealed class Cgroup(CgroupTree tree, string name)
         {
             return Directory.GetDirectories(folder);
         }
-        catch (DirectoryNotFoundException)
+        catch (IOException)
         {
-            return []; // a container that manages groups of its own has just removed it
+            return []; // it does not exist, or a container that manages groups of its own has just removed it
         }
     }
 
-    string Name => name;
     string At(string controller, string file) => $"{tree.Folder(controller, name)}/{file}";
     void Write(string controller, string file, long number) =>
         File.WriteAllText(At(controller, file), number.ToString(CultureInfo.InvariantCulture));
@@ -205,9 +231,9 @@ sealed class Cgroup(CgroupTree tree, string name)
             ? number
             : 0;
 
-    /// <summary>What a process is numbered in each namespace that it is in, this one first; empty when it is gone.</summary>
-    static string[] NumbersOf(int pid) => Read(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/status")).Split('\n')
-        .FirstOrDefault(line => line.StartsWith("NSpid:", StringComparison.Ordinal))?.Split('\t')[1..] ?? [];
+    /// <summary>Of a line of /proc/PID/status. <c>NSpid</c> has the process's number in each namespace, this one first.</summary>
+    static string[] ValuesOf(string[] status, string field) =>
+        Array.Find(status, line => line.StartsWith(field, StringComparison.Ordinal))?.Split('\t')[1..] ?? [];
 
     static long Field(string path, string field) => FieldOf(Read(path), field) ?? 0;
 

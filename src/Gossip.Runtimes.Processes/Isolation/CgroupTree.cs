@@ -13,7 +13,7 @@ namespace Gossip.Runtimes.Processes.Isolation;
 /// </param>
 sealed class CgroupTree(bool isUnified, string node, ImmutableSortedDictionary<string, string> folders)
 {
-    const string Root = "/sys/fs/cgroup";
+    public const string Root = "/sys/fs/cgroup";
 
     /// <summary>Those that enforce a limit. Any may be missing, which costs only its limit.</summary>
     public static readonly string[] Limiting = ["cpu", "memory", "pids"];
@@ -98,7 +98,8 @@ sealed class CgroupTree(bool isUnified, string node, ImmutableSortedDictionary<s
     {
         if (!isUnified || string.Join(' ', Limiting.Where(Has).Select(one => $"+{one}")) is not { Length: > 0 } controllers) return;
         var own = folders[Root];
-        var above = new List<string> { Root, Path.GetDirectoryName(own)!, own };
+        CgroupRoot.Enable(controllers);
+        var above = new List<string> { Path.GetDirectoryName(own)!, own };
         foreach (var part in name.Split('/')[..^1]) above.Add($"{above[^1]}/{part}");
         foreach (var folder in above) File.WriteAllText($"{folder}/cgroup.subtree_control", controllers);
     }

@@ -14,7 +14,7 @@ namespace Gossip.Runtimes.Processes.Isolation;
 /// own files. It is all mounted in a mount namespace of its own, so that nothing of it is left on the machine.
 /// </summary>
 /// <param name="hiddenPaths">Files and folders of the machine that pods must not see; the node's data folder is one of them.</param>
-sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hiddenPaths)
+sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hiddenPaths, PodMemory.Layer layer)
 {
     const string Bind = "bind";
     const int ReadableFile = 0b110_100_100; // 644
@@ -33,29 +33,51 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     static readonly HashSet<string> Layers =
         new(StringComparer.Ordinal) { "ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "squashfs", "erofs" };
 
-    readonly JsonArray mounts = [];
-    string upper = "", empty = "";
+    /// <summary>A machine may have these on file systems of their own. To a container they are like any other part of <c>/</c>.</summary>
+    static readonly string[] SystemFolders =
+    [
+        "/bin", "/etc", "/home", "/lib", "/lib64", "/opt", "/sbin", "/srv", "/usr", "/usr/bin", "/usr/lib", "/usr/lib64", "/usr/local",
+        "/usr/sbin", "/usr/share", "/var", "/var/cache", "/var/lib", "/var/log", "/var/tmp",
+    ];
 
-    /// <summary>Read-only empty directories that are mounted writable at first, so that runc can make the mount points in them.</summary>
+    readonly JsonArray mounts = [];
+
+    /// <summary>The system folders that have a writable layer of their own.</summary>
+    readonly List<string> layered = [];
+
+    /// <summary>Where the container's own files of <c>/etc</c> are written.</summary>
+    string etc = layer.Upper + "/etc";
+
+    /// <summary>Read-only directories that are mounted writable at first, so that runc can make the mount points in them.</summary>
     public List<string> ProtectedLast { get; } = [];
+
+    /// <summary>
+    /// The mounts of a test container: those of any other, without the machine's data disks. A file server that is down must not fail the
+    /// test, because the node would then stop the pods that run.
+    /// </summary>
+    public JsonArray MakeForTest(string sharedMemory)
+    {
+        var machine = MountTable.Read();
+        var shell = VolumeCalls.RealPath(ContainerShell.ShellPath);
+        bool IsNeeded(MountPoint mount) => IsSystem(mount) || HiddenPaths.Below(shell, mount.Path) is not null;
+        AddMachine(machine.RemoveAll(mount => !IsNeeded(mount)), new HiddenPaths(hiddenPaths, machine));
+        AddOwn(isPrivileged: false, sharedMemory);
+        return mounts;
+    }
 
     /// <summary>Makes the folders that are mounted.</summary>
     /// <returns>What is mounted, in order, as the OCI runtime specification has it.</returns>
     /// <exception cref="VolumeError">A mount cannot be had.</exception>
-    public JsonArray Make(PodLaunch launch, ContainerSpec spec, PodVolumes volumes, string ip, PodMemory memory, PodMemory.Layer layer)
+    public JsonArray Make(PodLaunch launch, ContainerSpec spec, PodVolumes volumes, string ip, string sharedMemory)
     {
-        VolumeCalls.MakeFolder(At("tmp"), 0b1_111_111_111); // 1777, below a folder that only the node can enter
         if (spec.Security.RunAsUser is { } user and not 0) VolumeCalls.ChangeOwner(folder.WorkPath, user, spec.Security.RunAsGroup ?? 0);
-        (upper, empty) = (layer.Upper, layer.Empty);
-        WriteNames(launch, ip);
-
         var machine = MountTable.Read();
         var hidden = new HiddenPaths(hiddenPaths, machine);
         AddMachine(machine, hidden);
-        AddKernels(spec.Security.Privileged);
-        Add(launch.Template.HostIpc ? "/dev/shm" : memory.Shared, "/dev/shm", Bind, "bind");
-        Add("gossip", "/run", "tmpfs", "mode=755,nosuid,nodev");
-        Add(At("tmp"), "/tmp", Bind, "bind,nosuid,nodev");
+        WriteNames(launch, ip);
+        bool IsInVolume(string path) => spec.Mounts.Any(mount => HiddenPaths.Below(path, mount.Path.TrimEnd('/')) is not null);
+        if (spec.Security.ReadOnlyRoot) ProtectedLast.AddRange(layered.Where(path => !IsInVolume(path)));
+        AddOwn(spec.Security.Privileged, launch.Template.HostIpc ? "/dev/shm" : sharedMemory);
         AddProgram(machine, hidden);
         Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
         bool IsOfMachine(VolumeMount mount) => MachineDirectories.Includes(mount, launch.Template);
@@ -90,22 +112,43 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
         Hide(hidden.SeenAt(HiddenPaths.MountOf("/", machine)).Where(place => !IsOwn(place.Path)));
         foreach (var mount in machine)
         {
-            if (mount.Path == "/" || IsOwn(mount.Path) || !Kept.Contains(mount.Type)) continue;
+            if (mount.Path == "/" || IsOwn(mount.Path) || !IsShown(mount)) continue;
             // In a container these are mounts, which would cover the pod's own files.
             if (mount.Path is "/etc/resolv.conf" or "/etc/hosts" or "/etc/hostname") continue;
-            if (!hidden.Cover(mount.Path) && !hidden.CoverAll(mount)) AddPart(mount, hidden);
+            if (hidden.Cover(mount.Path) || hidden.CoverAll(mount)) continue;
+            if (IsSystem(mount)) AddSystemFolder(mount, hidden);
+            else AddPart(mount, hidden);
         }
         // Of other file systems a container sees nothing; its folders below a hidden one need a place that can be written to.
         foreach (var mount in hidden.Folders.Select(path => HiddenPaths.MountOf(path, machine)).Distinct())
-            if (!Kept.Contains(mount.Type) && mount.Path != "/" && !IsOwn(mount.Path))
+            if (!IsShown(mount) && mount.Path != "/" && !IsOwn(mount.Path))
                 Add("gossip", mount.Path, "tmpfs", "mode=755,size=1m");
+    }
+
+    static bool IsShown(MountPoint mount) => Kept.Contains(mount.Type) || IsSystem(mount);
+
+    /// <summary>Systems with a read-only image, such as Flatcar and Fedora CoreOS, have overlays at these places.</summary>
+    static bool IsSystem(MountPoint mount) =>
+        SystemFolders.Contains(mount.Path) && (Layers.Contains(mount.Type) || mount.Type is "overlay" or "tmpfs" or "zfs");
+
+    /// <summary>Like <c>/</c>, it gets a layer in memory, which takes the container's writes and the mount points of its volumes.</summary>
+    void AddSystemFolder(MountPoint mount, HiddenPaths hidden)
+    {
+        var upper = FormattableString.Invariant($"{layer.Upper}-{layered.Count}");
+        var work = FormattableString.Invariant($"{layer.Work}-{layered.Count}");
+        VolumeCalls.MakeFolder(upper, (int)new DirectoryInfo(mount.Path).UnixFileMode);
+        OwnerOnly.CreateFolder(work);
+        Add("overlay", mount.Path, "overlay", $"lowerdir={mount.Path},upperdir={upper},workdir={work}");
+        Hide(hidden.SeenAt(mount));
+        layered.Add(mount.Path);
+        if (mount.Path == "/etc") etc = upper;
     }
 
     /// <summary>What pods are told of must be there, wherever the node itself is.</summary>
     void AddProgram(ImmutableArray<MountPoint> machine, HiddenPaths hidden)
     {
         var program = VolumeCalls.RealPath(AppContext.BaseDirectory);
-        var isUnseen = HiddenPaths.MountOf(program, machine) is { Path: not "/" } mount && !Kept.Contains(mount.Type);
+        var isUnseen = HiddenPaths.MountOf(program, machine) is { Path: not "/" } mount && !IsShown(mount);
         if ((isUnseen || IsOwn(program) || hidden.Cover(program)) && !hidden.Folders.Contains(program, StringComparer.Ordinal))
             AddPart(HiddenPaths.AsMount(program, machine), hidden);
     }
@@ -119,7 +162,7 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
         var seen = hidden.SeenAt(mount).ToList();
         var isLayer = (Layers.Contains(mount.Type) || seen.Exists(place => !place.IsFolder)) && Directory.Exists(mount.Path);
         if (isLayer && !mount.Path.AsSpan().ContainsAny(":,\\\""))
-            Add("overlay", mount.Path, "overlay", $"ro,lowerdir={mount.Path}:{empty}");
+            Add("overlay", mount.Path, "overlay", $"ro,lowerdir={mount.Path}:{layer.Empty}");
         else Add(mount.Path, mount.Path, Bind, "bind,ro");
         Hide(seen);
     }
@@ -127,6 +170,15 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     void Hide(IEnumerable<(string Path, bool IsFolder)> places)
     {
         foreach (var (path, isFolder) in places) mounts.Add((JsonNode)ContainerConfig.Mask(path, isFolder));
+    }
+
+    void AddOwn(bool isPrivileged, string sharedMemory)
+    {
+        AddKernels(isPrivileged);
+        Add(sharedMemory, "/dev/shm", Bind, "bind");
+        Add("gossip", "/run", "tmpfs", "mode=755,nosuid,nodev");
+        VolumeCalls.MakeFolder(At("tmp"), 0b1_111_111_111); // 1777, below a folder that only the node can enter
+        Add(At("tmp"), "/tmp", Bind, "bind,nosuid,nodev");
     }
 
     void AddKernels(bool isPrivileged)
@@ -146,18 +198,18 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
 
     void WriteNames(PodLaunch launch, string ip)
     {
-        WriteReadable("/etc/hostname", PodHostname.Of(launch) + "\n");
-        WriteReadable("/etc/hosts", PodNames.Hosts(launch, ip));
-        if (PodNames.Resolver(launch) is { Length: > 0 } resolver) WriteReadable("/etc/resolv.conf", resolver);
+        WriteReadable("hostname", PodHostname.Of(launch) + "\n");
+        WriteReadable("hosts", PodNames.Hosts(launch, ip));
+        if (PodNames.Resolver(launch) is { Length: > 0 } resolver) WriteReadable("resolv.conf", resolver);
         // often a link into /run
-        else if (File.Exists("/etc/resolv.conf")) WriteReadable("/etc/resolv.conf", File.ReadAllText("/etc/resolv.conf"));
+        else if (File.Exists("/etc/resolv.conf")) WriteReadable("resolv.conf", File.ReadAllText("/etc/resolv.conf"));
     }
 
-    /// <summary>A file of the container's own root that every user in it can read, whatever the node's umask.</summary>
-    void WriteReadable(string path, string text)
+    /// <summary>A file of the container's own <c>/etc</c> that every user in it can read, whatever the node's umask.</summary>
+    void WriteReadable(string name, string text)
     {
-        File.WriteAllText(upper + path, text);
-        VolumeCalls.Chmod(upper + path, ReadableFile);
+        File.WriteAllText($"{etc}/{name}", text);
+        VolumeCalls.Chmod($"{etc}/{name}", ReadableFile);
     }
 
     static bool IsOwn(string path) => OwnFolders.Any(own => HiddenPaths.Below(path, own) is not null);

@@ -75,8 +75,8 @@ static class IsolatedContainer
         var state = memory.StateOf(spec.Name);
         if (Directory.Exists(state)) Directory.Delete(state, recursive: true); // of the attempt before
         var layer = memory.NewLayer(spec.Name);
-        var root = new ContainerRoot(folder, context.Hidden);
-        var mounts = root.Make(pod.Launch, spec, pod.Volumes, pod.Ip, memory, layer);
+        var root = new ContainerRoot(folder, context.Hidden, layer);
+        var mounts = root.Make(pod.Launch, spec, pod.Volumes, pod.Ip, memory.Shared);
         var config = ContainerConfig.Build(
             spec, pod.Launch.Template.FsGroup, first, variables, (layer.Root, mounts), Entered(pod, spec), group.Path);
         ContainerConfig.Protect(config, root.ProtectedLast);
@@ -90,7 +90,7 @@ static class IsolatedContainer
             await ContainerShell.StartIsolatedAsync(
                 folder, asked.Attempt,
                 [context.Runc, "--root", state, "run", "--detach", "--preserve-fds", "2", "--bundle", folder.Path, Name],
-                group.MembersPath, folder.Input(spec), PodLease.Of(pod)).ConfigureAwait(false);
+                group.MembersFolder, folder.Input(spec), PodLease.Of(pod)).ConfigureAwait(false);
         }
         finally
         {

@@ -9,7 +9,7 @@ namespace Gossip.Runtimes.Processes.Isolation;
 /// <summary>runc, and the programs of util-linux and iproute2 beside it, and whether they can here.</summary>
 static class IsolationTools
 {
-    static readonly Lazy<IsolationSupport> machine = new(() => Check(Runc));
+    static readonly Lazy<IsolationSupport> machine = new(() => Check(Runc, TestContainer.OfProcess));
 
     public static string? Unshare { get; } = InstalledPrograms.Find("unshare");
     public static string? Runc { get; } = InstalledPrograms.Find("runc");
@@ -27,9 +27,10 @@ static class IsolationTools
         : null;
 
     /// <summary>Like <see cref="Support"/>, for any runc.</summary>
-    public static IsolationSupport SupportOf(string? runc) => runc == Runc ? Support : Check(runc);
+    public static IsolationSupport SupportOf(string? runc) => runc == Runc ? Support : Check(runc, TestContainer.OfProcess);
 
-    static IsolationSupport Check(string? runc)
+    /// <summary>Looks for the programs that every isolated pod needs, and then runs the container.</summary>
+    public static IsolationSupport Check(string? runc, TestContainer container)
     {
         if (ContainerShell.Obstacle() is { } obstacle) return IsolationSupport.Failed(obstacle);
         if (!Environment.IsPrivilegedProcess) return IsolationSupport.Failed("isolating pods needs root");
@@ -38,7 +39,7 @@ static class IsolationTools
             ("unshare", "util-linux"), ("ip", "iproute2"), ("head", "coreutils")])
             if (InstalledPrograms.Find(name) is null)
                 return IsolationSupport.Failed($"isolating pods needs `{name}`; install {package}, and restart the node");
-        return TestContainer.Run(runc);
+        return container.Run(runc);
     }
 
     /// <param name="timeout">By default two minutes.</param>

@@ -38,7 +38,8 @@ public sealed class DoctorTests
         var fixes = JsonNode.Parse(broken.Output)!["checks"]!.AsArray().ToLookup(check => (string)check!["check"]!, check => check!["fix"]);
         foreach (var (check, fix) in ((string, string)[])[
             ("runc", "--process-isolation none"), ("forwarding", "privileged"), ("firewall", "nft "), ("ranges", "--service-range"),
-            ("ports", "--api"), ("images", "--privileged"), ("disk", "enlarge the disk")])
+            ("ports", "--api"), ("images", "Correct this"), ("disk", "enlarge the disk")])
             Assert.Contains(fix, string.Join('\n', fixes[check]), StringComparison.Ordinal);
+        Assert.DoesNotContain("--privileged", broken.Output, StringComparison.Ordinal);
     }
 }

@@ -39,5 +39,6 @@ public sealed class CgroupTreeTests
     {
         Assert.Null(new IsolationSupport(null, []).LimitsProblem);
         Assert.Matches("^memory limits .* cgroup_enable=memory", new IsolationSupport(null, ["memory"]).LimitsProblem);
+        Assert.Matches("^cpu limits .* container .*Delegate=", new IsolationSupport(null, ["cpu"]) { IsInContainer = true }.LimitsProblem);
     }
 }

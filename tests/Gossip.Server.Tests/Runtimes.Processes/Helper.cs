@@ -3,7 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Runtimes.Oci;
 using Gossip.Runtimes.Pods;
+using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Tests.Runtimes;
 
 namespace Gossip.Runtimes.Processes.Tests;
@@ -30,6 +32,9 @@ static class Helper
         return Command(["host", folder, file, isolation.ToString(), .. hidden]);
     }
 
+    /// <summary>Runs both runtimes' self-tests, and prints for each <c>ok</c> or the advice.</summary>
+    public static ImmutableArray<string> SelfTests(string data) => Command("self-tests", data);
+
     /// <summary>Says <c>reached PATH</c> for each socket of the machine that answers.</summary>
     public static ImmutableArray<string> Dial(params ReadOnlySpan<string> sockets) => Command(["dial", .. sockets]);
 
@@ -52,8 +57,16 @@ static class Helper
         if (verb == "listen") Listen(rest[0]);
         if (verb == "dial") Dial(rest);
         if (verb == "pretend") Pretend(IPEndPoint.Parse(rest[0]), rest[1..]);
+        if (verb == "self-tests") RunSelfTests(rest[0]);
         if (verb == "host") await HostAsync(rest[0], rest[1], Enum.Parse<ProcessIsolation>(rest[2]), rest[3..]);
         return true;
+    }
+
+    static void RunSelfTests(string data)
+    {
+        var support = IsolationTools.Support;
+        Console.WriteLine(support.Problem is { } problem ? $"{problem}. {support.Advice}" : support.LimitsProblem ?? "ok");
+        Console.WriteLine(OciSupport.Check(data, IsolationTools.Runc)?.Message ?? "ok");
     }
 
     static void Listen(string port)

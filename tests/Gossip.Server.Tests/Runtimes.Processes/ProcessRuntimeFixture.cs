@@ -33,6 +33,7 @@ public abstract class ProcessRuntimeFixture : PodPolicyContract
     protected virtual ProcessIsolation Isolation => ProcessIsolation.None;
 
     protected override bool HasOwnFiles => Isolation != ProcessIsolation.None;
+    protected override bool NestsCgroups => HasOwnFiles;
 
     protected override string At(string mountPath) => "$GOSSIP_ROOT" + mountPath;
 

@@ -24,6 +24,7 @@ public abstract class OciContract : PodPolicyContract
 
     protected string Data => data.FullName;
     protected virtual string? Runc => IsolationTools.Runc;
+    protected override bool NestsCgroups => true;
     private protected DirectoryImages Images { get; }
     private protected ConcurrentQueue<NodeCondition> Conditions { get; } = [];
     protected RuntimeFacts Facts { get; private set; } = null!;

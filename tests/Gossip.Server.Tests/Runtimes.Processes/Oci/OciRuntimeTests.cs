@@ -135,6 +135,30 @@ public class OciRuntimeTests : OciImageContract
     }
 
     [Fact]
+    public async Task A_container_with_cgroups_of_its_own_is_reported_as_killed_for_memory()
+    {
+        await RunNestingAsync("tail /dev/zero", limits: Resources.Zero with { Memory = new Bytes(32 << 20) });
+        var end = await Reports.Await<ContainerExited>();
+
+        Assert.Equal((137, "OOMKilled"), (end.ExitCode, end.Reason));
+    }
+
+    [Fact]
+    public async Task A_container_with_cgroups_of_its_own_is_killed_though_one_is_frozen()
+    {
+        const string Script = """
+            [ -e cgroup.type ] && set . cgroup.freeze 1 || set freezer freezer.state FROZEN
+            mkdir $1/paused; sleep 1000 &
+            echo $! >$1/paused/cgroup.procs && echo $3 >$1/paused/$2 && echo ready; wait
+            """;
+        var launch = await RunNestingAsync(Script);
+        await UntilReadyAsync(launch.Pod, "main");
+        await Runtime.StopAsync(launch.Pod, TimeSpan.Zero, default).WaitAsync(TestTimeout.Hang);
+
+        Assert.Equal(137, (await Reports.Await<ContainerExited>()).ExitCode);
+    }
+
+    [Fact]
     public async Task A_container_in_the_machines_namespaces_ends_with_its_program()
     {
         const string Script = "sleep 1000 & [ $$ != 1 ] && hostname && readlink /proc/self/ns/net && tail -1 /etc/hosts; exit 5";
