@@ -201,10 +201,10 @@ static class Fields
             ? cell[ElementPrefix.Length..^17]
             : null;
 
-    /// <summary>Of an object, followed by a field: that field's value as plain bytes. See <c>PackedData</c>.</summary>
+    /// <summary>Of an object, followed by a field: that field's value as plain or compressed bytes. See <c>PackedData</c>.</summary>
     public const string PackedPrefix = "gossip.packed.";
 
-    /// <summary>The field whose value a cell holds as plain bytes; null for any other cell.</summary>
+    /// <summary>The field whose value a cell holds in packed form; null for any other cell.</summary>
     public static string? FieldOfPacked(string cell) =>
         cell.StartsWith(PackedPrefix, StringComparison.Ordinal) ? cell[PackedPrefix.Length..] : null;
 

@@ -228,6 +228,7 @@ sealed class RequestHandler(
     {
         completed = fields;
         if ((ObjectRules.Check(name, fields, gangs, parsed) ?? SecondDefault(name, fields)) is { } refused) return refused;
+        if (guard?.CheckSize(name, fields, held) is { } unreadable) return unreadable;
         foreach (var fixedField in ObjectKinds.Of(name).FixedFields)
             if (held is not null && !held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(fields, fixedField).Span))
                 return new Refused(

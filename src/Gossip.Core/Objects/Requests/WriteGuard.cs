@@ -1,8 +1,11 @@
+using System.Collections.Immutable;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Core.Requests;
 
@@ -39,6 +42,19 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
             Continue(attempt, later);
         }, onLate: later => Count(attempt, [], later));
     });
+
+    /// <summary>Rejects an object that is to become compressed while a member, even one that is down, could not read it.</summary>
+    /// <param name="held">Null for a new object.</param>
+    public Refused? CheckSize(ObjectName name, ImmutableArray<ObjectField> fields, CatalogObject? held)
+    {
+        if (!PackedData.IsCompressed(ObjectKinds.Of(name), fields)) return null;
+        if (held is not null && PackedData.Unpack(ObjectKinds.Of(name), held.Row).Any()) return null;
+        foreach (var member in members.All)
+            if (member.State != MemberState.Left && !Gates.ReadsCompressedObjects(member.Release))
+                return new Refused(
+                    RefusedBecause.TooLarge, $"{name} is over 1 MiB, which node {member.Name} cannot read: upgrade or delete that node");
+        return null;
+    }
 
     /// <summary>Why the write must not be made; null if it may.</summary>
     public Refused? Check(ObjectName name, Request request, WriteLocks locks)

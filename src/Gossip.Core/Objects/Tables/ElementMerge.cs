@@ -40,6 +40,9 @@ static class ElementMerge
         _ => null,
     };
 
+    /// <summary>Whether a field is merged by element in some kind that the core only stores.</summary>
+    public static bool MayMerge(string field) => (ShapeOf("RoleBinding", field) ?? ShapeOf(ServiceAccountKind.Kind, field)) is not null;
+
     /// <summary>The cells to write together with a field's new value.</summary>
     /// <param name="mayReplaceWhole">False for a write that keeps the generation, because it cannot override earlier elements.</param>
     public static List<(string, ReadOnlyMemory<byte>)> CellsFor(

@@ -29,8 +29,7 @@ static class ObjectRules
                     $"has a name of {field.Path.Length} characters, at most {RowCodec.FieldMost}");
             if (!paths.Add(field.Path)) return Invalid(field.Path, "appears twice");
         }
-        var (bytes, maxBytes) = PackedData.SizeOf(ObjectKinds.Of(name), fields);
-        if (bytes > maxBytes) return new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, at most {maxBytes}");
+        if (PackedData.WhyTooLarge(ObjectKinds.Of(name), fields) is { } why) return new Refused(RefusedBecause.TooLarge, $"{name} {why}");
         ReadOnlyMemory<byte> Read(string path) => Json(fields, path);
         var kind = ObjectKinds.Of(name);
         if (kind.Validate(name, Read) is { } problem) return Invalid(problem.Field, problem.Message);

@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using System.IO.Compression;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -12,13 +14,17 @@ using Cells = System.Collections.Generic.List<(string Field, System.ReadOnlyMemo
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// Lets a Secret or ConfigMap hold 1 MiB of data, as in Kubernetes. As JSON that is more than a row may have. So the long values of an
-/// oversized object are stored as plain bytes, each in a second cell, and the field's own cell is <c>null</c>.
+/// Lets an object be as large as in Kubernetes, although a write must fit one frame. The long values of an oversized object are each
+/// stored in a second cell, and the field's own cell is <c>null</c>. The data of a Secret or ConfigMap is stored as plain bytes. The values
+/// of definitions, custom objects and other kinds that the core only stores are compressed.
 /// </summary>
 static class PackedData
 {
     /// <summary>The data, and 120 KiB for metadata and keys. It still fits one frame (<see cref="RowCodec.PartMost"/>).</summary>
     public const int MaxObjectBytes = Limits.ObjectBytes + (120 << 10);
+
+    /// <summary>The JSON of a compressed object: etcd's 1.5 MiB, and room for managed fields. It still fits a request's 3 MiB.</summary>
+    public const int MaxJsonBytes = 2 * Limits.ObjectBytes;
 
     /// <summary>A shorter value saves less than its second cell takes.</summary>
     const int MinLength = 512;
@@ -27,16 +33,29 @@ static class PackedData
 
     public static bool IsOversized(ImmutableArray<ObjectField> fields) => fields.Sum(field => field.Weight) > Limits.ObjectBytes;
 
-    /// <summary>The bytes that an object takes in its row, and how many it may take.</summary>
-    public static (long Bytes, int Max) SizeOf(ObjectKind kind, ImmutableArray<ObjectField> fields) => kind.HasData && IsOversized(fields)
-        ? (fields.SelectMany(field => StoredAs(kind, field)).Sum(field => field.Weight), MaxObjectBytes)
-        : (fields.Sum(field => field.Weight), Limits.ObjectBytes);
+    public static bool IsCompressed(ObjectKind kind, ImmutableArray<ObjectField> fields) => Compresses(kind) && IsOversized(fields);
+
+    /// <summary>Ends a sentence about the object. Null if it fits its row.</summary>
+    public static string? WhyTooLarge(ObjectKind kind, ImmutableArray<ObjectField> fields)
+    {
+        if (!IsOversized(fields)) return null;
+        var bytes = fields.Sum(field => field.Weight);
+        var max = Compresses(kind) ? MaxJsonBytes : Limits.ObjectBytes;
+        if (!kind.HasData && bytes > max) return $"is {bytes} bytes, more than {max}";
+        ObjectField[] stored = [.. fields.SelectMany(field => StoredAs(kind, field))];
+        bytes = stored.Sum(field => field.Weight);
+        if (kind.HasData) return bytes > MaxObjectBytes ? $"is {bytes} bytes, more than {MaxObjectBytes}" : null;
+        // RowCodec.Measure counts three bytes for each character of a name.
+        bytes += stored.Sum(field => 2L * field.Path.Length);
+        var fits = bytes <= MaxObjectBytes && Array.TrueForAll(stored, field => field.Json.Length <= Limits.ObjectBytes);
+        return fits ? null : $"is more than {Limits.ObjectBytes} bytes even when compressed";
+    }
 
     /// <summary>Rewrites the cells of a write, so that the row holds the object's fields packed if they are oversized.</summary>
     /// <param name="before">Null for a new object.</param>
     public static void Pack(ObjectKind kind, ImmutableArray<ObjectField> fields, Row? before, Cells cells)
     {
-        if (!kind.HasData) return;
+        if (!kind.HasData && !Compresses(kind)) return;
         var written = cells.Select(cell => cell.Field).ToHashSet(StringComparer.Ordinal);
         var wasPacked = (before?.Cells ?? []).Where(cell => !cell.IsNull).Select(cell => Fields.FieldOfPacked(cell.Field))
             .OfType<string>().ToHashSet(StringComparer.Ordinal);
@@ -55,19 +74,61 @@ static class PackedData
     }
 
     /// <summary>The JSON of each field that is packed in a row.</summary>
-    public static IEnumerable<ObjectField> Unpack(ObjectKind kind, Row row) => !kind.HasData ? [] :
+    public static IEnumerable<ObjectField> Unpack(ObjectKind kind, Row row) => !HasPackedCell(row) ? [] :
         from cell in row.Cells
         let path = Fields.FieldOfPacked(cell.Field)
         where path is not null && !cell.IsNull && row[path]?.Value.Span.SequenceEqual("null"u8) == true
-        select new ObjectField(path, ToJson(cell.Value.Span, kind.IsBase64(path)));
+        select new ObjectField(path, kind.HasData ? ToJson(cell.Value.Span, kind.IsBase64(path)) : Decompress(cell.Value));
+
+    /// <summary>The core copies the fields of other kinds into further cells, as it does a workload's template.</summary>
+    static bool Compresses(ObjectKind kind) => kind is { Role: KindRole.Kept, HasData: false };
+
+    static bool HasPackedCell(Row row)
+    {
+        for (var cells = row.GetEnumerator(); cells.MoveNext();)
+            if (cells.Name.StartsWith("gossip.packed."u8)) return true;
+        return false;
+    }
 
     /// <summary>Its two cells, or the field itself if it cannot be packed.</summary>
     static ObjectField[] StoredAs(ObjectKind kind, ObjectField field)
     {
-        var isData = field.Path.Split('.', 2) is ["data" or "binaryData", _];
-        if (!isData || field.Json.Length < MinLength) return [field];
-        if (ToBytes(field.Json.Span, kind.IsBase64(field.Path)) is not { Length: > 0 and <= Limits.ObjectBytes } bytes) return [field];
+        if (field.Json.Length < MinLength || Fields.PackedPrefix.Length + field.Path.Length > RowCodec.FieldMost) return [field];
+        var bytes = field.Path.Split('.', 2) switch
+        {
+            ["data" or "binaryData", _] when kind.HasData => ToBytes(field.Json.Span, kind.IsBase64(field.Path)),
+            _ when kind.HasData || ElementMerge.MayMerge(field.Path) => null,
+            _ => Compress(field.Json.Span),
+        };
+        if (bytes is not { Length: > 0 and <= Limits.ObjectBytes }) return [field];
         return [field with { Json = "null"u8.ToArray() }, new ObjectField(Fields.PackedPrefix + field.Path, bytes)];
+    }
+
+    static byte[] Compress(ReadOnlySpan<byte> json)
+    {
+        using var packed = new MemoryStream();
+        using (var gzip = new GZipStream(packed, CompressionLevel.Optimal)) gzip.Write(json);
+        return packed.ToArray();
+    }
+
+    /// <summary>Empty, like a removed field, for a value that is damaged or expands to more than any node would write.</summary>
+    static byte[] Decompress(ReadOnlyMemory<byte> packed)
+    {
+        // A gzip stream ends with the length of its content.
+        if (packed.Length < sizeof(uint)) return [];
+        var length = BinaryPrimitives.ReadUInt32LittleEndian(packed.Span[^sizeof(uint)..]);
+        if (length > MaxJsonBytes) return [];
+        try
+        {
+            using var gzip = new GZipStream(new MemoryStream(packed.ToArray()), CompressionMode.Decompress);
+            var json = new byte[length];
+            gzip.ReadExactly(json);
+            return gzip.ReadByte() < 0 ? json : [];
+        }
+        catch (Exception damaged) when (damaged is InvalidDataException or EndOfStreamException)
+        {
+            return [];
+        }
     }
 
     /// <summary>Null for a value that would not come back the same.</summary>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Gossip.Core.Wire;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -66,5 +65,5 @@ static class Body
         var other => MediaTypes.Refuse(other.Length > 0 ? other : "unknown", isPatch),
     };
 
-    static ApiAnswer TooLarge() => Statuses.TooLarge($"the body is larger than {Max} bytes: an object may have {Limits.ObjectBytes}");
+    static ApiAnswer TooLarge() => Statuses.TooLarge($"the body is larger than {Max} bytes: make the object smaller, or split it");
 }

@@ -13,10 +13,8 @@ sealed class ObjectSizeRule : ManifestRule
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         var fields = manifest.Fields;
-        var (size, maxSize) = PackedData.SizeOf(Core.Kinds.ObjectKinds.Of(kind.Name("", "")), fields);
-        if (size > maxSize)
-            findings.Fault("", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
-                $"is {size} bytes, more than {maxSize}: make it smaller, or split it"));
+        if (PackedData.WhyTooLarge(Core.Kinds.ObjectKinds.Of(kind.Name("", "")), fields) is { } why)
+            findings.Fault("", manifest.Root, FaultReason.TooLarge, $"{why}: make it smaller, or split it");
         else if (kind is SecretKind or ConfigMapKind && DataBytes(manifest.Root, kind) is > Limits.ObjectBytes and var data)
             findings.Fault("data", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
                 $"has {data} bytes, more than {Limits.ObjectBytes}: make it smaller, or split it"));

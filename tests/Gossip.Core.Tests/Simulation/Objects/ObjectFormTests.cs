@@ -3,9 +3,11 @@ using FsCheck.Xunit;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Upgrades;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Scenarios;
@@ -144,6 +146,59 @@ public class ObjectFormTests
             // Only then are values packed.
             Assert.Equal(PackedData.IsOversized([.. fields]), row.Cells.Any(cell => cell.Value.Span.SequenceEqual("null"u8)));
         }
+    }
+
+    [Fact]
+    public void A_custom_object_of_the_size_that_Kubernetes_allows_is_stored_compressed_and_survives_a_restart()
+    {
+        var cluster = Formed();
+        ObjectField[][] states =
+        [
+            [Noise("spec.a", 1_570_000, letters: 16)],
+            [Noise("spec.a", 1_570_000, letters: 16), Field("status", "1")],
+            [Noise("spec.a", 900_000, letters: 16)],
+            [Noise("spec.a", 900_000, letters: 16), Noise("status", 600_000, letters: 8)],
+            [Noise("spec.a", 1_300_000, letters: 64)],
+        ];
+        Store(cluster, 0, new CreateObject(Thing, "example.com/v1", [.. states[^1]]));
+
+        foreach (var (turn, fields) in states.Index())
+        {
+            var written = Store(cluster, turn % 3, new ReplaceObject(Thing, 0, [.. fields]));
+            Assert.Equal(written.SharedVersion, Store(cluster, (turn + 1) % 3, new ReplaceObject(Thing, 0, [.. fields])).SharedVersion);
+            Assert.All(OnEachNode(cluster.For(1.Seconds()), Thing), shown => Assert.Equal(Text(fields), Text(shown.Fields)));
+            Assert.Single(RowCodec.Parts(cluster.World.Nodes[0].Machine!.Slots.Objects.Find(Thing)!.Row));
+        }
+        cluster.Kill(1).Restart(1).For(5.Seconds());
+        Assert.All(OnEachNode(cluster, Thing), shown => Assert.Equal(Text(states[^1]), Text(shown.Fields)));
+    }
+
+    [Theory]
+    [InlineData(1_500_000, 64, "even when compressed"), InlineData(PackedData.MaxJsonBytes, 1, "more than 2097152")]
+    public void An_object_that_is_too_large_with_or_without_compression_is_rejected(int bytes, int letters, string message) =>
+        Assert.Contains(message, ObjectRules.Check(Thing, [Noise("spec.a", bytes, letters)])!.Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void No_object_is_compressed_until_every_node_can_read_it()
+    {
+        var cluster = Formed();
+        var create = new CreateObject(Thing, "example.com/v1", [Noise("spec.a", 1_200_000, letters: 2)]);
+        var node = cluster.World.Nodes[2];
+
+        node.Config = node.Config with { Release = JoinCheck.OldestPeer };
+        cluster.Stop(2).Restart(2).For(5.Seconds());
+        Assert.Contains($"node {node.Config.Card.Name} cannot read", Assert.IsType<Refused>(Do(cluster, 0, create)).Message);
+
+        node.Config = node.Config with { Release = Releases.Current };
+        cluster.Stop(2).Restart(2).For(5.Seconds());
+        Store(cluster, 0, create);
+    }
+
+    /// <summary>A random string. The more letters it is made of, the worse it compresses.</summary>
+    static ObjectField Noise(string path, int length, int letters)
+    {
+        var alphabet = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_".AsSpan(0, letters);
+        return Field(path, $"\"{new Random(length).GetString(alphabet, length)}\"");
     }
 
     [Fact]
