@@ -1,7 +1,11 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Security.Tokens;
@@ -12,7 +16,7 @@ namespace Gossip.Kubernetes.Security.Tokens;
 /// </summary>
 sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
 {
-    const string Scheme = "Bearer ", PodName = "authentication.kubernetes.io/pod-name", PodUid = "authentication.kubernetes.io/pod-uid";
+    const string Scheme = "Bearer ", ExtraPrefix = "authentication.kubernetes.io/";
 
     /// <summary>So long after its account or pod has gone, a token may still count: it is not looked up for each request.</summary>
     static readonly TimeSpan Trust = TimeSpan.FromSeconds(5);
@@ -46,13 +50,33 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (await WhyGoneAsync(read, ct) is { } why) return (null, $"the token is not accepted: {why}");
         var name = Caller.ServiceAccountName(read.Namespace, read.Account);
         var who = Caller.Known(name, Caller.GroupsOfServiceAccount(name)) with { Uid = read.AccountUid };
-        if (read.Pod.Length > 0) who = who with { Extra = who.Extra.Add(PodName, read.Pod).Add(PodUid, read.PodUid) };
+        if (read.Secret.Length == 0) who = With(who, "credential-id", $"JTI={IdOf(token)}");
+        if (read.Pod.Length > 0) who = WithPod(who, read, await cluster.LookAsync(ct));
         else who = who with { Lifetime = new LoginLifetime(read.IssuedAt, read.Expires, LoginLifetime.TokenRemedy) };
         if (audience != AccountToken.Api) return (who, "");
         if (known.Count >= KnownMax) known.Clear();
         known[token] = new Known(by, now + Trust < read.Expires ? now + Trust : read.Expires, who);
         return (who, "");
     }
+
+    static Caller With(Caller who, string key, string value) => who with { Extra = who.Extra.Add(ExtraPrefix + key, value) };
+
+    /// <summary>Tells tokens apart in policies and logs, and reveals nothing of them.</summary>
+    static Guid IdOf(string token) => new(SHA256.HashData(Encoding.UTF8.GetBytes(token)).AsSpan(0, 16));
+
+    /// <summary>A pod that moves gets another uid, so a token has one node for as long as it counts.</summary>
+    static Caller WithPod(Caller who, AccountToken token, ClusterIndex cluster)
+    {
+        who = With(With(who, "pod-name", token.Pod), "pod-uid", token.PodUid);
+        if (PodOf(token, cluster) is not { NodeName: { Length: > 0 } name }) return who;
+        who = With(who, "node-name", name);
+        var node = NodeKind.Instance.Find(NodeKind.Instance.Name("", name), cluster)?.Render();
+        return node.Below("metadata", "uid").AsText() is { Length: > 0 } uid ? With(who, "node-uid", uid) : who;
+    }
+
+    /// <summary>A run that shares its name with another may be listed under a third.</summary>
+    static PodView? PodOf(AccountToken token, ClusterIndex cluster) => cluster.View.PodIndex.RunsNamed(token.Namespace, token.Pod)
+        .SelectMany(pod => pod.OtherPods.Prepend(pod)).FirstOrDefault(pod => pod.Uid == token.PodUid);
 
     /// <summary>The token may be for objects that were created through another node a moment ago.</summary>
     async Task<string?> WhyGoneAsync(AccountToken token, CancellationToken ct)
@@ -74,11 +98,6 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         var secret = token.Secret.Length > 0 ? cluster.Find(SecretKind.Instance.Name(token.Namespace, token.Secret)) : null;
         if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid != Core.Primitives.Uid.TryParse(token.SecretUid)))
             return $"its Secret {token.Secret} was deleted";
-        if (token.Pod.Length == 0) return null;
-
-        // A run that shares its name with another may be listed under a third.
-        foreach (var pod in cluster.View.PodIndex.RunsNamed(token.Namespace, token.Pod))
-            if (pod.Uid == token.PodUid || pod.Others.Any(run => run.Uid == token.PodUid)) return null;
-        return $"its pod {token.Pod} is gone";
+        return token.Pod.Length == 0 || PodOf(token, cluster) is not null ? null : $"its pod {token.Pod} is gone";
     }
 }

@@ -47,6 +47,26 @@ public sealed class TokenTests : IAsyncLifetime
         Assert.True(review["status"]!["authenticated"]!.GetValue<bool>());
     }
 
+    [Fact]
+    public async Task The_token_of_a_pod_names_the_pod_and_its_node()
+    {
+        var pod = await PostAsync(Pods, """
+            {"metadata": {"name": "agent"},
+             "spec": {"runtimeClassName": "process", "containers": [{"name": "a", "image": "none", "command": ["a"]}]}}
+            """);
+        var made = await PostAsync($"{Accounts}/robot/token", """{"spec": {"boundObjectRef": {"kind": "Pod", "name": "agent"}}}""");
+
+        var review = await PostAsync(
+            "/apis/authentication.k8s.io/v1/tokenreviews", $$"""{"spec": {"token": "{{made["status"]!["token"]}}"} }""");
+
+        var node = JsonNode.Parse(await admin.GetStringAsync("/api/v1/nodes/n1"))!;
+        Assert.Equal(("agent", $"{pod["metadata"]!["uid"]}"), (Extra("pod-name"), Extra("pod-uid")));
+        Assert.Equal(("n1", $"{node["metadata"]!["uid"]}"), (Extra("node-name"), Extra("node-uid")));
+        Assert.StartsWith("JTI=", Extra("credential-id"), StringComparison.Ordinal);
+
+        string Extra(string key) => $"{review["status"]!["user"]!["extra"]![$"authentication.kubernetes.io/{key}"]![0]}";
+    }
+
     [Theory]
     [InlineData("Secret", "missing", "", 404), InlineData("Pod", "missing", "", 404)]
     [InlineData("Secret", "there", "1", 409), InlineData("ConfigMap", "there", "", 400)]
