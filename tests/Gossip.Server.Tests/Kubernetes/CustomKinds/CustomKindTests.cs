@@ -69,6 +69,18 @@ public class CustomKindTests
         Assert.Equal("kubernetes", (string)Assert.Single((JsonArray)services["items"]!)!["metadata"]!["name"]!);
     }
 
+    [Theory, InlineData(-1, 422), InlineData(0, 201), InlineData(int.MaxValue, 201), InlineData(1L << 31, 422)]
+    public async Task The_replicas_must_fit_a_scale_whatever_the_schema_allows(long tills, int code)
+    {
+        await using var served = await ServedCluster.StartAsync();
+        var unbounded = Definition.Replace(", minimum: 1, maximum: 9", "", StringComparison.Ordinal);
+        await served.SendAsync(HttpMethod.Post, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", unbounded, "application/yaml");
+
+        var (actual, _) = await served.PostAsync(Shops, Shop($$"""{"town":"Rome","tills":{{tills}}}"""));
+
+        Assert.Equal(code, (int)actual);
+    }
+
     [Theory]
     [InlineData("""{"town":"Paris"}""", "spec.town")]
     [InlineData("{}", "spec.town")]
