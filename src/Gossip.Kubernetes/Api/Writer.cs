@@ -142,8 +142,7 @@ sealed class Writer(ClusterAccess node)
         var wanted = submission.OfStatus
             ? StatusWrites.WithMetadata(WithStatus(present, root["status"]), root, kind) : TokenVolume.AsIn(present, kind.AsShown(root));
         if (kind.ForbiddenChanges(present, wanted).Concat(Terminating.NewFinalizers(present, wanted)).ToArray() is { Length: > 0 } changes)
-            return Statuses.Invalid(
-                kind, name.Name,
+            return Statuses.Invalid(kind, name.Name,
                 [.. changes.Select(change => new ManifestFault("", 1, default, "", change.Field, change.Reason, change.Message))]);
         if (!kind.IsStrong && (!submission.OfStatus || StatusWrites.TakesMetadata(kind)) && held is not null
             && StrongWrites.Asks(held.Fields)
@@ -159,7 +158,8 @@ sealed class Writer(ClusterAccess node)
             .Concat(KubernetesLimitsRule.ChangeWarnings(kind, present, wanted));
         submission = WithClusterWarnings(submission with { Warnings = [.. submission.Warnings, .. warnings] }, cluster);
         var managers = ManagersAfter(submission, present, wanted);
-        JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
+        var allocated = await WithAllocatedAsync(submission, wanted, ct);
+        JsonObject Result() => WouldBecome((JsonObject)allocated.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);
         // Storing a built-in object would give it another uid.
         if (held is null && JsonNode.DeepEquals(Result(), present)) return submission.Answer(200, present);
@@ -187,6 +187,18 @@ sealed class Writer(ClusterAccess node)
         var answer = isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
         kind.AsUpdated(answer.Body, present);
         return answer;
+    }
+
+    /// <summary>As in Kubernetes, policies and dry runs see an updated Service with the address and ports that it keeps.</summary>
+    async Task<JsonObject> WithAllocatedAsync(Submission update, JsonObject wanted, CancellationToken ct)
+    {
+        var (kind, name) = (update.Kind, update.Name);
+        if (kind is not ServiceKind || update.OfStatus) return wanted;
+        var tried = await node.AskAsync(new CheckWrite(name, update.Manifest.Fields), ct);
+        if (tried is not WriteChecked { Fields: { IsDefault: false } fields }) return wanted;
+        var allocated = (JsonObject)wanted.DeepClone();
+        allocated["spec"] = kind.AsShown(ManifestMapper.ToJson(name, kind.ApiVersion, fields))["spec"]?.DeepClone();
+        return allocated;
     }
 
     /// <summary>The rejection that the node would give the write; null if it would take it.</summary>

@@ -100,7 +100,8 @@ sealed class NamespaceKind : ServedKind
     Entry EntryOfInitial(ObjectName name) =>
         new(name, () => Complete(ShownObject.Of(this, name, StableHash.GuidText(0, StableHash.Of(name.ToString())), 1), false));
 
-    static JsonObject Complete(JsonObject root, bool deleting)
+    /// <summary>Adds, in place, what every namespace is shown with.</summary>
+    public static JsonObject Complete(JsonObject root, bool deleting)
     {
         var metadata = root["metadata"]!;
         (metadata["labels"] ??= new JsonObject())[PodSetReader.NameOfNamespace] = metadata["name"].AsText();

@@ -116,12 +116,18 @@ sealed class PersistentVolumeClaimKind : ServedKind
     }
 
     /// <summary>Of a claim that names none; null if it is for a volume without a class.</summary>
-    static string? ClassOf(ObjectView held, ClusterIndex cluster)
+    static string? ClassOf(ObjectView held, ClusterIndex cluster) =>
+        LocalVolumes.HasOne(held) ? Core.Kinds.StorageClassKind.Local : ClassOf(StorageOf(held, cluster));
+
+    /// <summary>The same of a claim that is not stored yet.</summary>
+    public string? ClassOf(JsonObject claim, ObjectName name, ClusterIndex cluster)
     {
-        if (LocalVolumes.HasOne(held)) return Core.Kinds.StorageClassKind.Local;
-        var storage = StorageOf(held, cluster);
-        return storage.Terms.Class ?? (storage.IsForVolumes ? null : Core.Kinds.StorageClassKind.Local);
+        var fields = ManifestMapper.ToFields(claim, this);
+        return ClassOf(new ClaimStorage(name, path => ObjectRules.Json(fields, path), cluster.View));
     }
+
+    static string? ClassOf(ClaimStorage storage) =>
+        storage.Terms.Class ?? (storage.IsForVolumes ? null : Core.Kinds.StorageClassKind.Local);
 
     static ClaimStorage StorageOf(ObjectView held, ClusterIndex cluster) => new(held.Name, path => held[path] ?? default, cluster.View);
 
@@ -171,13 +177,19 @@ sealed class PersistentVolumeClaimKind : ServedKind
         }
         if (Trouble(held, node, phase, report, cluster) is var (reason, why)) status["conditions"] = new JsonArray(new JsonObject
         {
-            ["type"] = "Usable", ["status"] = "False", ["reason"] = reason, ["message"] = why,
+            ["type"] = "Usable",
+            ["status"] = "False",
+            ["reason"] = reason,
+            ["message"] = why,
             ["lastTransitionTime"] = phase == "Pending" ? ShownTime.Of(held.CreatedAt.UnixMilliseconds) : null,
         });
         else if (LocalVolumes.HasOne(held) && StorageOf(held, cluster).WhySubstitute is { } less)
             status["conditions"] = new JsonArray(new JsonObject
             {
-                ["type"] = "AsRequested", ["status"] = "False", ["reason"] = "LocalVolume", ["message"] = less,
+                ["type"] = "AsRequested",
+                ["status"] = "False",
+                ["reason"] = "LocalVolume",
+                ["message"] = less,
                 ["lastTransitionTime"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds),
             });
         var replicated = ReplicaCondition.Of(held, StorageOf(held, cluster), report);

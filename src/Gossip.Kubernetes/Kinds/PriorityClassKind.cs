@@ -12,7 +12,7 @@ namespace Gossip.Kubernetes.Kinds;
 /// <summary>PriorityClasses, as they were sent, and the two that are there without an object.</summary>
 sealed class PriorityClassKind : ServedKind
 {
-    const string DefaultPolicy = "PreemptLowerPriority";
+    public const string DefaultPolicy = "PreemptLowerPriority";
 
     public static readonly PriorityClassKind Instance = new()
     {

@@ -42,7 +42,7 @@ sealed class PolicyAdmission(AdmissionRequest request, Requester requester, Clus
             var (found, problem) = await PolicyParams.FindAsync(policy, binding, request, node, ct);
             if (problem is not null && !policy.IgnoresFailure) Act(binding, new(problem) { AlwaysDenies = true });
             if (found.Length == 0) continue;
-            var variables = new AdmissionVariables(WithName(await request.ConvertAsync(kind, node, ct)), request, requester.Caller);
+            var variables = new AdmissionVariables(await request.ConvertAsync(kind, node, ct), request, requester.Caller);
             foreach (var parameters in found)
             {
                 var run = new PolicyRun(policy, variables, JsonValues.Of(parameters));
@@ -52,15 +52,6 @@ sealed class PolicyAdmission(AdmissionRequest request, Requester requester, Clus
             }
         }
         if (denial is not null) throw new RequestRejected(denial);
-    }
-
-    /// <summary>The pod that stands for a template has no name, but policies expect the one that Kubernetes would have generated.</summary>
-    static AdmissionRequest WithName(AdmissionRequest request)
-    {
-        if (request.Name.Name.Length > 0 || request.Object?.DeepClone() is not JsonObject pod) return request;
-        var name = $"{pod.Below("metadata", "generateName").AsText()}xxxxx";
-        (pod["metadata"] ??= new JsonObject())["name"] = name;
-        return request with { Object = pod, Name = request.Name with { Name = name } };
     }
 
     void Act(PolicyBinding binding, PolicyFailure failure)
@@ -87,8 +78,7 @@ sealed class PolicyAdmission(AdmissionRequest request, Requester requester, Clus
 
     ApiAnswer Denial(string message, string reason)
     {
-        var name = request.Name.Name.Length > 0 ? request.Name.Name : request.Object.Below("metadata", "generateName").AsText();
-        var body = Statuses.Forbidden(request.Kind, name, message).Body;
+        var body = Statuses.Forbidden(request.Kind, request.Name.Name, message).Body;
         var code = reason switch { "Unauthorized" => 401, "Forbidden" => 403, "RequestEntityTooLarge" => 413, _ => 422 };
         body["code"] = code;
         body["reason"] = code == 422 ? "Invalid" : reason;

@@ -52,6 +52,14 @@ sealed class AdmissionChain(ClusterAccess node)
     public async Task<JsonObject?> MutateAsync(AdmissionRequest request, CancellationToken ct)
     {
         var hooks = Matching(WebhookConfigurationKind.Mutating, request).ToArray();
+        if (hooks.Length == 0) return request.Object;
+        var shown = AdmissionView.ForMutation(request);
+        var mutated = await MutateAsync(shown, hooks, ct);
+        return mutated == shown.Object ? request.Object : AdmissionView.WithoutAdditions(mutated!, shown.Object!, request);
+    }
+
+    async Task<JsonObject?> MutateAsync(AdmissionRequest request, (AdmissionWebhook Hook, ServedKind Kind)[] hooks, CancellationToken ct)
+    {
         var lastSeen = new JsonObject?[hooks.Length];
         foreach (var isAgain in (bool[])[false, true])
             for (var i = 0; i < hooks.Length; i++)
@@ -71,7 +79,9 @@ sealed class AdmissionChain(ClusterAccess node)
     /// <summary>Evaluates the policies, then calls the validating webhooks all at once. The first denial is reported.</summary>
     public async Task ValidateAsync(AdmissionRequest request, CancellationToken ct)
     {
-        if (Requester is { } sender) await new PolicyAdmission(request, sender, node).ValidateAsync(ct);
+        if (Requester is not { } sender || !Intercepts(request)) return;
+        request = AdmissionView.ForValidation(request);
+        await new PolicyAdmission(request, sender, node).ValidateAsync(ct);
         var calls = new List<(AdmissionWebhook Hook, AdmissionRequest Converted)>();
         foreach (var (hook, kind) in Matching(WebhookConfigurationKind.Validating, request))
         {

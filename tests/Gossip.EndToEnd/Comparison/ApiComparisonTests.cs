@@ -38,13 +38,13 @@ public sealed class ApiComparisonTests
         Assert.True(wrong.Length == 0, $"Responses are given as Kubernetes / Gossip.\n{string.Join('\n', wrong)}");
     }
 
-    internal static JsonObject[] ReadObjects()
+    internal static JsonObject[] ReadObjects(string file = "objects.yaml")
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
-        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Comparison", "objects.yaml"))
+        var text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Comparison", file))
             .Replace("$REQUEST", Convert.ToBase64String(Encoding.ASCII.GetBytes(request)), StringComparison.Ordinal);
-        var set = ManifestReader.Read("objects.yaml", Encoding.UTF8.GetBytes(text));
+        var set = ManifestReader.Read(file, Encoding.UTF8.GetBytes(text));
         Assert.Empty(set.Faults);
         return [.. set.Manifests.Select(manifest => JsonNode.Parse(manifest.Root.ToJsonString())!.AsObject())];
     }

@@ -35,6 +35,25 @@ sealed class ApiTwins(Link link) : IAsyncDisposable
             });
     }
 
+    /// <summary>With the account <c>default</c>, which no controller creates here.</summary>
+    public async Task CreateNamespaceAsync(string name)
+    {
+        await CreateAsync("api/v1/namespaces", $$"""{"metadata": {"name": "{{name}}"} }""");
+        await CreateAsync($"api/v1/namespaces/{name}/serviceaccounts", """{"metadata": {"name": "default"}}""");
+    }
+
+    public static async Task<(int Code, JsonObject Body, string[] Warnings)> SendAsync(
+        HttpClient server, string method, string path, JsonNode? body)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), path);
+        var type = method == "PATCH" ? "application/merge-patch+json" : "application/json";
+        if (body is not null) request.Content = new StringContent(body.ToJsonString(), null, type);
+        using var response = await server.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        string[] warnings = response.Headers.NonValidated.TryGetValues("Warning", out var values) ? [.. values] : [];
+        return ((int)response.StatusCode, text.StartsWith('{') ? JsonNode.Parse(text)!.AsObject() : [], warnings);
+    }
+
     /// <summary>Defines a cluster-scoped kind in <c>example.com/v1</c>.</summary>
     /// <param name="version">The fields of that version, such as its schema.</param>
     public Task DefineAsync(string kind, JsonObject version)

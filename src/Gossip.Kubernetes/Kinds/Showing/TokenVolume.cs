@@ -45,6 +45,19 @@ static class TokenVolume
     public static void Show(JsonObject spec, PodTemplate pod) =>
         AddTo(spec, name => pod.Find(name) is { } container && ApiAccess.IsMountedIn(container, pod));
 
+    /// <summary>Adds it by the rule of Kubernetes' admission, which knows nothing of the node that will run the pod.</summary>
+    public static void Admit(JsonObject spec, string @namespace, ClusterIndex cluster)
+    {
+        var isWanted = spec[Automount] is { } said
+            ? said.GetValueKind() == JsonValueKind.True
+            : !OptsOut(@namespace, spec["serviceAccountName"].AsText(), cluster);
+        if (!isWanted) return;
+        var without = PodResources.ContainersOf(spec)
+            .Where(container => !Cells.Texts(container["volumeMounts"], "mountPath").Contains(ApiAccess.MountPath))
+            .Select(container => container["name"].AsText()).ToHashSet();
+        AddTo(spec, without.Contains);
+    }
+
     /// <summary>An update as it will be shown, so that checks and webhooks see no change where a manifest lacks the volume.</summary>
     public static JsonObject AsIn(JsonObject present, JsonObject wanted)
     {

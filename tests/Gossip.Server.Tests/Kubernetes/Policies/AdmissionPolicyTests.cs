@@ -41,9 +41,9 @@ public sealed class AdmissionPolicyTests : ExpressionTest
              template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: bad}]}}}}
             """;
 
-        await FailsAsync(422, "pods \"web-\" is forbidden", PostAsync(Deployments, Deployment));
+        await FailsAsync(422, "pods \"web-xxxxx\" is forbidden", PostAsync(Deployments, Deployment));
         await CreateAsync(Deployments, Deployment.Replace("bad", "good", StringComparison.Ordinal));
-        await FailsAsync(422, "pods \"web-\" is forbidden", SendAsync(HttpMethod.Put, $"{Deployments}/web", Deployment));
+        await FailsAsync(422, "pods \"web-xxxxx\" is forbidden", SendAsync(HttpMethod.Put, $"{Deployments}/web", Deployment));
     }
 
     [Fact]
