@@ -200,7 +200,7 @@ sealed class RestorePlan
     bool IsValid(BackupItem item, ServedKind? kind)
     {
         var read = ManifestReader.Read("backup", item.Document.ToJsonString());
-        var faults = (kind is null ? read : ManifestValidator.Check(read, only: kind)).Faults.RemoveAll(CustomSchemaRule.IsMismatch);
+        var faults = (kind is null ? read : ManifestValidator.Check(read, only: kind)).Faults;
         foreach (var fault in faults) Reject(item, fault.Field.Length > 0 ? $"{fault.Field}: {fault.Message}" : fault.Message);
         if (faults.IsEmpty && kind is CustomResourceDefinitionKind)
             target.NewKinds.AddRange(CustomResourceDefinitionKind.KindsOf(item.Document));

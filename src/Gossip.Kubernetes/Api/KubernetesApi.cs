@@ -168,7 +168,12 @@ sealed class KubernetesApi
         {
             answer = Statuses.Unavailable(away.Message) with { RetryAfter = away.RetryAfter };
         }
-        catch (Exception bug) when (bug is not OutOfMemoryException)
+        catch (OutOfMemoryException)
+        {
+            // What the request allocated is garbage by now, so there is room for an answer.
+            answer = Statuses.Unavailable("this node is out of memory: try again, or give it more") with { RetryAfter = 1 };
+        }
+        catch (Exception bug)
         {
             answer = Statuses.InternalError($"a bug in Gossip: {bug.Message}");
         }

@@ -29,6 +29,8 @@ sealed record Submission(
     /// <inheritdoc cref="WriteRequest.Planned"/>
     public PlannedCreate? Planned { get; init; }
 
+    public WriteDeadline Deadline { get; init; } = new();
+
     /// <summary>For the audit log.</summary>
     public string Note { get; init; } = "";
 
@@ -77,7 +79,7 @@ sealed record Submission(
             write.Planned?.Assume(cluster, path.Namespace) ?? cluster, isUpdate ? Operation.Update : Operation.Create, kind,
             kind.Name(path.Namespace, set.Manifests[0].Name), path.Subresource) { DryRun = dryRun };
         var isIntercepted = node.Admission.Intercepts(request);
-        if (isUpdate && (isIntercepted || kind.Schema is not null && !set.Faults.IsEmpty || set.Faults.Any(IdleTimeoutRule.IsBadValue)))
+        if (isUpdate && (isIntercepted || set.Faults.Any(IdleTimeoutRule.IsBadValue)))
         {
             madeOf ??= (await node.FindAsync(kind, path.Namespace, path.Name, ct))?.Shown.Parse();
             if (madeOf is null) return (null, Statuses.NotFound(kind, path.Name));
@@ -86,16 +88,36 @@ sealed record Submission(
             (set, refused) = Parse(JsonBytes.Of(mutated), path);
         if (set is null) return (null, refused);
         var manifest = set.Manifests[0];
-        var added = IdleTimeoutRule.Ratchet(set.Faults, manifest.Root, madeOf);
-        var faults = CustomSchemaRule.Ratchet(added, kind, manifest.Root, madeOf);
-        var requester = node.Admission.Requester;
-        var isWaived = kind is CustomKind custom && added.All(CustomSchemaRule.IsMismatch)
-            && requester?.MaySkipRulesOf(custom, request.Cluster) == true;
-        if (faults.Count > 0 && !isWaived) return (null, Statuses.Invalid(kind, manifest.Name, faults));
-        foreach (var fault in faults)
-            requester?.Warn($"{Requester.NotEnforced}{kind.Kind} {manifest.Name} is invalid: {fault.Field}: {fault.Message}");
+        List<ManifestFault> faults = [.. IdleTimeoutRule.Ratchet(set.Faults, manifest.Root, madeOf)];
         var name = kind.Name(path.Namespace, manifest.Name);
-        return (new Submission(kind, name, manifest, warnings, write.Manager, dryRun) { Planned = write.Planned }, null);
+        var submission = new Submission(kind, name, manifest, warnings, write.Manager, dryRun)
+        {
+            Planned = write.Planned,
+            Deadline = request.Deadline,
+        };
+        var isTooLarge = faults.Exists(fault => fault.Reason == FaultReason.TooLarge);
+        if (kind is CustomKind custom && !isTooLarge)
+            faults.AddRange(await submission.MismatchesAsync(custom, request, madeOf, node, ct));
+        return faults.Count > 0 ? (null, Statuses.Invalid(kind, manifest.Name, faults)) : (submission, null);
+    }
+
+    /// <summary>Where it does not fit its schema. A restore gets warnings instead.</summary>
+    /// <param name="old">Null if it has not been read.</param>
+    async Task<List<ManifestFault>> MismatchesAsync(
+        CustomKind kind, AdmissionRequest request, JsonObject? old, ClusterAccess node, CancellationToken ct)
+    {
+        var normal = kind.Normalize(Root);
+        var now = await Deadline.RunAsync(meter => new SchemaMismatches(kind, normal, meter), ct);
+        if (now.IsEmpty) return [];
+        if (request.Operation == Operation.Update)
+            old ??= (await node.FindAsync(kind, Name.Namespace, Name.Name, ct))?.Shown.Parse()
+                ?? throw new RequestRejected(Statuses.NotFound(kind, Name.Name));
+        var before = old is null ? null : await Deadline.RunAsync(meter => new SchemaMismatches(kind, old, meter), ct);
+        var faults = now.Faults(Manifest, before);
+        if (node.Admission.Requester is not { } requester || !requester.MaySkipRulesOf(kind, request.Cluster)) return faults;
+        foreach (var fault in faults)
+            requester.Warn($"{Requester.NotEnforced}{kind.Kind} {Name.Name} is invalid: {fault.Field}: {fault.Message}");
+        return [];
     }
 
     /// <summary>The same write of another document, which webhooks made of this one.</summary>

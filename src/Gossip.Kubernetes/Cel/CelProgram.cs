@@ -60,18 +60,23 @@ sealed class CelProgram
 
     public bool Uses(string variable) => used.Contains(variable);
 
-    /// <summary>A value or a <see cref="CelError"/>. It may take seconds, so never call it on the event loop.</summary>
+    /// <summary>A value or a <see cref="CelError"/>. It may take as long as the budget's meter allows.</summary>
     /// <param name="variables">Gives null for an unknown name.</param>
+    /// <exception cref="OperationCanceledException"/>
     public object Evaluate(Func<string, object?> variables, CostBudget total)
     {
         if (root is null) return new CelError(Error!);
+        var meter = total.Meter;
+        if (meter.IsExceeded()) return new CelError(meter.Problem!);
+        meter.ReleaseTo(0);
         try
         {
-            return new Evaluator(variables, new CostBudget(CostBudget.PerExpression, total)).Evaluate(root);
+            return new Evaluator(variables, new CostBudget(CostBudget.PerExpression, meter, total)).Evaluate(root);
         }
-        catch (Exception stopped) when (stopped is CostExceededException or InsufficientExecutionStackException)
+        catch (Exception stopped) when (stopped is LimitExceededException or InsufficientExecutionStackException)
         {
-            return TooCostly;
+            meter.ReleaseTo(0);
+            return meter.Problem is { } problem ? new CelError(problem) : TooCostly;
         }
     }
 

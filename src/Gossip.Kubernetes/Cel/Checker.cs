@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Gossip.Kubernetes.Cel.Libraries;
+using Gossip.Kubernetes.Cel.Patterns;
 using Gossip.Kubernetes.Cel.Syntax;
 using Gossip.Kubernetes.Cel.Values;
 
@@ -114,7 +114,7 @@ sealed class Checker(IReadOnlyDictionary<string, CelType> variables)
         {
             "duration" => CelDuration.Parse(text) is not null,
             "timestamp" => CelTimestamp.Parse(text) is not null,
-            "matches" or "find" or "findAll" => Regexes.IsValid(text),
+            "matches" or "find" or "findAll" => Pattern.ProblemOf(text) is null,
             _ => true,
         };
         if (!isValid) throw new CompileException(argument.At, $"invalid {call.Name} argument");

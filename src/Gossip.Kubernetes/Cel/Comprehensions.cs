@@ -12,20 +12,12 @@ static class Comprehensions
         if (loop.Macro is Macro.OptionalMap or Macro.OptionalFlatMap) return MapOptional(loop, range, evaluator);
         if (range is not (CelList or CelMap)) return Evaluator.ErrorOf(range);
         var steps = Steps(loop, range, evaluator);
-        if (loop.Macro is Macro.All or Macro.Exists) return Evaluator.Logical(steps.Select(step => step.Result), loop.Macro == Macro.All);
-        var done = steps.ToList();
-        var results = done.ConvertAll(step => step.Result);
-        if (results.Find(result => result is CelError) is { } error) return error;
         return loop.Macro switch
         {
-            Macro.ExistsOne => results.TrueForAll(result => result is bool)
-                ? results.Count(result => result is true) == 1
-                : CelError.NoOverload,
-            Macro.ToList => new CelList(results),
-            Macro.ToMap => MapOf(done, evaluator.Budget),
-            _ => results.TrueForAll(result => result is CelMap)
-                ? MapOf(results.Cast<CelMap>().SelectMany(map => map.Keys.Select(key => (key, map.Find(key)!))), evaluator.Budget)
-                : CelError.NoOverload,
+            Macro.All or Macro.Exists => Evaluator.Logical(steps.Select(step => step.Result), loop.Macro == Macro.All),
+            Macro.ExistsOne => ExistsOne(steps),
+            Macro.ToList => ListOf(steps),
+            _ => MapOf(steps, hasEntries: loop.Macro == Macro.ToEntries, evaluator.Budget.Meter),
         };
     }
 
@@ -42,26 +34,69 @@ static class Comprehensions
     {
         foreach (var (first, second) in Elements(range, isPair: loop.Variables.Length == 2))
         {
-            evaluator.Budget.Spend(1);
+            evaluator.Budget.Meter.Check();
             var passes = loop.Filter is null ? true : evaluator.Evaluate(loop.Filter, loop.Variables, first, second);
             if (passes is false) continue;
+            // As in Kubernetes, a step is free if it changes nothing.
+            if (loop.Macro != Macro.ExistsOne) evaluator.Budget.Spend(1);
             yield return (first, passes is true ? evaluator.Evaluate(loop.Body, loop.Variables, first, second) : Evaluator.ErrorOf(passes));
         }
     }
 
-    static IEnumerable<(object, object)> Elements(object range, bool isPair) => range is CelList list
-        ? Enumerable.Range(0, list.Count).Select(at => (isPair ? (long)at : list[at], list[at]))
-        : ((CelMap)range).Keys.Select(key => (key, isPair ? ((CelMap)range).Find(key)! : key));
+    static IEnumerable<(object, object)> Elements(object range, bool isPair)
+    {
+        if (range is CelMap map)
+            foreach (var key in map.Keys) yield return (key, isPair ? map.Find(key)! : key);
+        if (range is not CelList list) yield break;
+        for (var at = 0; at < list.Count; at++)
+        {
+            var item = list[at];
+            yield return (isPair ? (long)at : item, item);
+        }
+    }
 
-    static object MapOf(IEnumerable<(object Key, object Value)> entries, CostBudget budget)
+    static object ExistsOne(IEnumerable<(object Key, object Result)> steps)
+    {
+        var count = 0;
+        foreach (var (_, result) in steps)
+        {
+            if (result is not bool holds) return Evaluator.ErrorOf(result);
+            if (holds) count++;
+        }
+        return count == 1;
+    }
+
+    static object ListOf(IEnumerable<(object Key, object Result)> steps)
+    {
+        var items = new List<object>();
+        foreach (var (_, result) in steps)
+        {
+            if (result is CelError) return result;
+            items.Add(result);
+        }
+        return new CelList(items);
+    }
+
+    /// <param name="hasEntries">Each result is a map of entries, and not the value of its step's key.</param>
+    static object MapOf(IEnumerable<(object Key, object Result)> steps, bool hasEntries, Meter meter)
     {
         var map = new BuiltMap();
-        foreach (var (key, value) in entries)
+        foreach (var (key, result) in steps)
         {
-            budget.Spend(1);
-            budget.Scan((key as string)?.Length ?? 0);
-            if (map.Add(key, value) is { } error) return error;
+            var error = result as CelError ?? (hasEntries ? AddEntries(map, result, meter) : map.Add(key, result));
+            if (error is not null) return error;
         }
         return map;
+    }
+
+    static CelError? AddEntries(BuiltMap map, object result, Meter meter)
+    {
+        if (result is not CelMap entries) return CelError.NoOverload;
+        foreach (var key in entries.Keys)
+        {
+            meter.Check();
+            if (map.Add(key, entries.Find(key)!) is { } error) return error;
+        }
+        return null;
     }
 }

@@ -1,31 +1,27 @@
 namespace Gossip.Kubernetes.Cel;
 
-/// <summary>Bounds the time and memory of evaluations, in units close to Kubernetes': one for a variable, a field or a call.</summary>
+/// <summary>Kubernetes' limit on the steps of evaluations. Unlike their meter, it gives the same result on every node.</summary>
 /// <param name="total">A larger budget that is charged too.</param>
-sealed class CostBudget(long units, CostBudget? total = null)
+sealed class CostBudget(long units, Meter meter, CostBudget? total = null)
 {
     /// <summary>Kubernetes' limits: for one expression, for all of an object or a policy, and for a list of match conditions.</summary>
     public const long PerExpression = 1_000_000, PerObject = 10_000_000, PerMatch = 2_500_000;
 
     public const string SpentMessage = "validation failed due to running out of cost budget, no further validation rules will be run";
 
-    long hundredths = units * 100;
+    long left = units;
 
-    public bool IsSpent => hundredths < 0;
+    public Meter Meter => meter;
 
-    public void Spend(long cost) => Scan(cost * 100);
+    /// <summary>Why nothing more can be evaluated; null if something can.</summary>
+    /// <exception cref="OperationCanceledException"/>
+    public string? WhySpent() => left < 0 ? SpentMessage : meter.IsExceeded() ? meter.Problem : null;
 
-    /// <summary>For items that are compared or copied, and for characters that are allocated.</summary>
-    public void Visit(long items) => Scan(items * 10);
-
-    /// <summary>For characters that are read.</summary>
-    /// <exception cref="CostExceededException"/>
-    public void Scan(long characters)
+    /// <exception cref="LimitExceededException"/>
+    public void Spend(long cost)
     {
-        hundredths -= characters;
-        total?.Scan(characters);
-        if (IsSpent) throw new CostExceededException();
+        left -= cost;
+        total?.Spend(cost);
+        if (left < 0) throw new LimitExceededException();
     }
 }
-
-sealed class CostExceededException : Exception;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Kubernetes.Cel.Syntax;
 using Gossip.Kubernetes.Cel.Values;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Cel;
 
@@ -8,36 +9,30 @@ namespace Gossip.Kubernetes.Cel;
 /// <param name="variables">Gives null for an unknown name.</param>
 sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
 {
-    /// <summary>A function that fails throws, which takes about as long as this many steps.</summary>
-    const int FailureCost = 100;
+    /// <summary>No function needs more memory than this for each character of its arguments, unless it checks the meter itself.</summary>
+    const int BytesPerCharacter = 16;
+
+    /// <summary>The size of a number, or of a text without its characters.</summary>
+    const int ScalarBytes = 48;
 
     readonly List<(string Name, object Value)> locals = [];
+    readonly Meter meter = budget.Meter;
 
     public CostBudget Budget => budget;
 
-    /// <exception cref="CostExceededException"/>
+    /// <exception cref="LimitExceededException"/>
+    /// <exception cref="OperationCanceledException"/>
     public object Evaluate(Expr expr)
     {
+        if (expr is Expr.Literal literal) return literal.Value;
+        if (expr is Expr.Identifier name) return Variable(name.Name);
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        budget.Scan(5); // so that nothing is free
-        return expr switch
-        {
-            Expr.Identifier name => Variable(name.Name),
-            Expr.Select select => Member(Evaluate(select.Operand), select.Field, select.IsOptional),
-            Expr.Call call => Call(call),
-            Expr.Literal literal => literal.Value,
-            Expr.Has has => Has(Evaluate(has.Of.Operand), has.Of.Field),
-            Expr.Logical logical => Logical(logical.Terms.Select(Evaluate), logical.IsAnd),
-            Expr.Index index => Member(Evaluate(index.Operand), Evaluate(index.Key), index.IsOptional),
-            Expr.Conditional choice => Evaluate(choice.Condition) switch
-            {
-                bool holds => Evaluate(holds ? choice.Then : choice.Else),
-                var other => ErrorOf(other),
-            },
-            Expr.ListOf list => List(list),
-            Expr.MapOf map => Map(map),
-            _ => Comprehensions.Run((Expr.Comprehension)expr, this),
-        };
+        var held = meter.Held;
+        var result = Compute(expr);
+        // A result that refers to no other value leaves the rest of its work as garbage.
+        if (BytesOf(result) is { } bytes) meter.ReleaseTo(held + bytes);
+        meter.Check();
+        return result;
     }
 
     /// <summary>Evaluates with the variables of a macro.</summary>
@@ -65,6 +60,59 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
     /// <summary>For a result that has not the type that is needed.</summary>
     public static CelError ErrorOf(object result) => result as CelError ?? CelError.NoOverload;
 
+    object Compute(Expr expr) => expr switch
+    {
+        Expr.Select select => Select(select),
+        Expr.Call call => Call(call),
+        Expr.Has has => Has(Evaluate(has.Of.Operand), has.Of.Field),
+        Expr.Logical logical => Logical(logical.Terms.Select(Evaluate), logical.IsAnd),
+        Expr.Index index => Index(index),
+        Expr.Conditional choice => Conditional(choice),
+        Expr.ListOf list => list.Constant ?? List(list),
+        Expr.MapOf map => Map(map),
+        _ => Comprehensions.Run((Expr.Comprehension)expr, this),
+    };
+
+    /// <summary>Null for a value that may refer to others.</summary>
+    static long? BytesOf(object value) => value switch
+    {
+        bool or CelError => 0, // No list or map holds an error.
+        long or ulong or double or CelDuration or CelTimestamp => ScalarBytes,
+        string or byte[] => ScalarBytes + sizeof(char) * Costs.LengthOf(value),
+        _ => null,
+    };
+
+    object Conditional(Expr.Conditional choice)
+    {
+        var condition = Evaluate(choice.Condition);
+        if (condition is not bool holds) return ErrorOf(condition);
+        var branch = holds ? choice.Then : choice.Else;
+        // Kubernetes does not charge for the variable that a branch starts with.
+        if (branch is Expr.Identifier or Expr.Select or Expr.Index) budget.Spend(-1);
+        return Evaluate(branch);
+    }
+
+    object Select(Expr.Select select)
+    {
+        var result = Member(Evaluate(select.Operand), select.Field, select.IsOptional);
+        Charge(result);
+        return result;
+    }
+
+    object Index(Expr.Index index)
+    {
+        var result = Member(Evaluate(index.Operand), Evaluate(index.Key), index.IsOptional);
+        // A key that is computed has paid for the step.
+        if (index.Key is Expr.Literal) Charge(result);
+        return result;
+    }
+
+    /// <summary>As in Kubernetes, an optional field that is absent is free.</summary>
+    void Charge(object member)
+    {
+        if (member is not (CelOptional { Value: null } or CelError)) budget.Spend(1);
+    }
+
     object Variable(string name)
     {
         budget.Spend(1);
@@ -80,10 +128,8 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
         _ => (object?)(owner as CelError) ?? false,
     };
 
-    object Member(object owner, object key, bool isOptional)
+    static object Member(object owner, object key, bool isOptional)
     {
-        budget.Spend(1);
-        budget.Scan((key as string)?.Length ?? 0);
         if (owner is CelError) return owner;
         if (key is CelError) return key;
         if (owner is CelOptional { Value: var inner })
@@ -102,26 +148,33 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
         return isOptional && found is not CelError ? new CelOptional(found) : found ?? NoSuchKey(key);
     }
 
-    static CelError NoSuchKey(object key) => new($"no such key: {key}");
+    static CelError NoSuchKey(object key) => new($"no such key: {Names.Shorten(key.ToString()!)}");
 
     object Call(Expr.Call call)
     {
-        budget.Spend(1);
         var values = new object[call.Arguments.Length];
+        long length = 0;
         for (var i = 0; i < values.Length; i++)
         {
             values[i] = Evaluate(call.Arguments[i]);
             if (values[i] is CelError) return values[i];
-            // The alternative to an optional that has a value is not evaluated.
-            if (i == 0 && values[0] is CelOptional { Value: { } present } && call.Name is "or" or "orValue")
-                return call.Name == "or" ? values[0] : present;
-            budget.Scan(LengthOf(values[i]));
+            if (i == 0 && call.IsAlternative && WithoutAlternative(call, values[0]) is { } present) return present;
+            length += Costs.LengthOf(values[i]);
         }
-        if (call.Chosen is { } chosen && Fits(chosen.Parameters, values)) return Invoke(chosen, values);
+        if (length > 0) meter.Check(length * BytesPerCharacter);
+        if (call.Chosen is { } chosen && Fits(chosen.Parameters, values)) return Invoke(call, chosen, values);
         foreach (var overload in call.Overloads)
-            if (overload.HasReceiver == call.HasReceiver && Fits(overload.Parameters, values)) return Invoke(overload, values);
+            if (overload.HasReceiver == call.HasReceiver && Fits(overload.Parameters, values)) return Invoke(call, overload, values);
         return CelError.NoOverload;
     }
+
+    /// <summary>Null if the alternative is needed. As in Kubernetes, a receiver that is no optional is the result itself.</summary>
+    static object? WithoutAlternative(Expr.Call call, object receiver) => receiver switch
+    {
+        CelOptional { Value: null } => null,
+        CelOptional optional when call.Name == "orValue" => optional.Value,
+        _ => receiver,
+    };
 
     static bool Fits(CelType[] parameters, object[] values)
     {
@@ -134,26 +187,21 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
         return true;
     }
 
-    object Invoke(Overload overload, object[] values)
+    object Invoke(Expr.Call call, Overload overload, object[] values)
     {
+        budget.Spend(call.Steps + (call.Cost?.Invoke(values) ?? 0));
         try
         {
-            var result = overload.Invoke(new(values, budget));
-            budget.Visit(result is CelList list && !values.Contains(list) ? list.Count : LengthOf(result));
-            return result;
+            return overload.Invoke(new(values, meter));
         }
         catch (Exception failed) when (failed is CelException or OverflowException)
         {
-            budget.Spend(FailureCost);
             return new CelError(failed is CelException ? failed.Message : "integer overflow");
         }
     }
 
-    static int LengthOf(object value) => value switch { string text => text.Length, byte[] bytes => bytes.Length, _ => 0 };
-
     object List(Expr.ListOf list)
     {
-        budget.Spend(1);
         var items = new List<object>(list.Items.Length);
         foreach (var entry in list.Items)
         {
@@ -166,12 +214,11 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
 
     object Map(Expr.MapOf map)
     {
-        budget.Spend(1 + map.Entries.Length);
         var built = new BuiltMap();
         foreach (var entry in map.Entries)
         {
             var key = Evaluate(entry.Key!);
-            budget.Scan(LengthOf(key));
+            meter.Check();
             var value = key as CelError ?? ValueOf(entry);
             if (value is CelError) return value;
             if (value is not null && built.Add(key, value) is { } error) return error;

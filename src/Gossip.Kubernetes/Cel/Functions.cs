@@ -7,7 +7,7 @@ namespace Gossip.Kubernetes.Cel;
 sealed record Overload(bool HasReceiver, CelType[] Parameters, CelType Result, Func<Arguments, object> Invoke);
 
 /// <summary>What a function is called with. The values have the types of its signature, except for the items of lists and maps.</summary>
-readonly record struct Arguments(object[] Values, CostBudget Budget)
+readonly record struct Arguments(object[] Values, Meter Meter)
 {
     public object this[int at] => Values[at];
 

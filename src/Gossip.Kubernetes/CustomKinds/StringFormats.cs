@@ -6,21 +6,9 @@ using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.CustomKinds;
 
-/// <summary>A schema's <c>format</c> and <c>pattern</c>.</summary>
+/// <summary>A schema's <c>format</c>.</summary>
 static partial class StringFormats
 {
-    /// <summary>A pattern may be anybody's, and may backtrack.</summary>
-    static readonly TimeSpan PatternTimeout = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>Patterns are in Go's syntax. These parts of it are spelled differently in .NET.</summary>
-    static readonly (string Go, string Net)[] Spellings =
-    [
-        ("(?P<", "(?<"), ("[:alnum:]", "0-9A-Za-z"), ("[:alpha:]", "A-Za-z"), ("[:ascii:]", @"\x00-\x7F"), ("[:blank:]", @"\t "),
-        ("[:digit:]", "0-9"), ("[:graph:]", "!-~"), ("[:lower:]", "a-z"), ("[:print:]", " -~"), ("[:punct:]", @"!-/:-@\[-`{-~"),
-        ("[:space:]", @"\t-\r "), ("[:upper:]", "A-Z"), ("[:word:]", "0-9A-Za-z_"), ("[:xdigit:]", "0-9A-Fa-f"), (@"\pL", @"\p{L}"),
-        (@"\pN", @"\p{N}"), (@"\_", "_"),
-    ];
-
     /// <summary>Checks the formats that a Go controller could not decode, or that name addresses. Any other is accepted.</summary>
     public static bool Is(string format, string text) => format switch
     {
@@ -47,19 +35,6 @@ static partial class StringFormats
         "duration" => !Duration().IsMatch(text),
         _ => false,
     };
-
-    public static bool Matches(string text, string pattern)
-    {
-        try
-        {
-            pattern = Spellings.Aggregate(pattern, (written, part) => written.Replace(part.Go, part.Net, StringComparison.Ordinal));
-            return Regex.IsMatch(text, pattern, RegexOptions.CultureInvariant, PatternTimeout);
-        }
-        catch (Exception bad) when (bad is RegexMatchTimeoutException or ArgumentException)
-        {
-            return false;
-        }
-    }
 
     [GeneratedRegex(@"^[0-9-]{10}[Tt]([01][0-9]|2[0-3])(:[0-5][0-9]){2}(\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})\z")]
     private static partial Regex DateTime();

@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Cel;
+using Gossip.Kubernetes.Cel.Patterns;
+using Gossip.Kubernetes.Cel.Values;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.CustomKinds;
@@ -63,8 +66,10 @@ static class StructuralSchema
     }
 
     /// <summary>What is wrong: where, and what.</summary>
-    public static IEnumerable<(string Field, string Message)> Check(JsonNode? value, JsonObject schema, string path = "")
+    /// <exception cref="LimitExceededException"/>
+    public static IEnumerable<(string Field, string Message)> Check(JsonNode? value, JsonObject schema, Meter meter, string path = "")
     {
+        if (meter.IsExceeded()) throw new LimitExceededException();
         if (value is null)
         {
             if (!IsTrue(schema["nullable"]) && schema["type"] is not null && path.Length > 0) yield return (path, "must not be null");
@@ -78,8 +83,9 @@ static class StructuralSchema
         if (schema["enum"] is JsonArray allowed && !allowed.Any(one => JsonNode.DeepEquals(one, value)))
             yield return (path, $"{Short(value)} is not one of {string.Join(", ", allowed.Select(one => one?.ToJsonString() ?? "null"))}");
         foreach (var problem in CheckBounds(value, schema)) yield return (path, problem);
-        foreach (var (field, message) in CheckParts(value, schema, path)) yield return (field, message);
-        foreach (var problem in CheckChoices(value, schema)) yield return (path, problem);
+        if (CheckPattern(value, schema, meter) is { } mismatch) yield return (path, mismatch);
+        foreach (var (field, message) in CheckParts(value, schema, meter, path)) yield return (field, message);
+        foreach (var problem in CheckChoices(value, schema, meter)) yield return (path, problem);
     }
 
     /// <summary>The strings that only Kubernetes rejects: see <see cref="StringFormats.IsTolerated"/>.</summary>
@@ -94,15 +100,15 @@ static class StructuralSchema
         _ => [],
     };
 
-    static IEnumerable<(string Field, string Message)> CheckParts(JsonNode value, JsonObject schema, string path)
+    static IEnumerable<(string Field, string Message)> CheckParts(JsonNode value, JsonObject schema, Meter meter, string path)
     {
         if (value is JsonArray items && schema["items"] is JsonObject of)
-            return items.SelectMany((item, at) => Check(item, of, $"{path}[{at}]")).Concat(Duplicates(items, schema, path));
+            return items.SelectMany((item, at) => Check(item, of, meter, $"{path}[{at}]")).Concat(Duplicates(items, schema, path));
         if (value is not JsonObject fields) return [];
         var missing = (schema["required"] as JsonArray ?? []).Select(name => name.AsText()).Where(name => !fields.ContainsKey(name));
         return missing.Select(name => (PathOf(path, name), "is missing"))
             .Concat(fields.Where(field => Of(schema, field.Key) is not null)
-                .SelectMany(field => Check(field.Value, Of(schema, field.Key)!, PathOf(path, field.Key))));
+                .SelectMany(field => Check(field.Value, Of(schema, field.Key)!, meter, PathOf(path, field.Key))));
     }
 
     static IEnumerable<(string Field, string Message)> Duplicates(JsonArray items, JsonObject schema, string path)
@@ -135,22 +141,34 @@ static class StructuralSchema
         };
         if (schema[$"min{what}"].AsInteger() is { } few && count < few) yield return $"has {count}, at least {few} are needed";
         if (schema[$"max{what}"].AsInteger() is { } many && count > many) yield return $"has {count}, at most {many} are allowed";
-        if (value.GetValueKind() == JsonValueKind.String && schema["pattern"].AsText() is { Length: > 0 } pattern
-            && !StringFormats.Matches(value.AsText(), pattern))
-            yield return $"{Short(value)} does not match '{pattern}'";
         if (value.GetValueKind() == JsonValueKind.String && !StringFormats.Is(schema["format"].AsText(), value.AsText()))
             yield return $"must be of type {schema["format"]}: {Short(value)}";
     }
 
-    static IEnumerable<string> CheckChoices(JsonNode value, JsonObject schema)
+    static string? CheckPattern(JsonNode value, JsonObject schema, Meter meter)
     {
-        int Fitting(string choice) => (schema[choice] as JsonArray ?? []).OfType<JsonObject>().Count(one => !Check(value, one).Any());
+        if (value.GetValueKind() != JsonValueKind.String || schema["pattern"].AsText() is not { Length: > 0 } pattern) return null;
+        try
+        {
+            meter.ReleaseTo(0); // The rest of the check holds no more than the document does.
+            return PatternCache.Get(pattern, meter).IsMatch(value.AsText(), meter) ? null : $"{Short(value)} does not match '{pattern}'";
+        }
+        catch (CelException invalid)
+        {
+            return $"cannot be checked, so correct the pattern in the CustomResourceDefinition: {invalid.Message}";
+        }
+    }
+
+    static IEnumerable<string> CheckChoices(JsonNode value, JsonObject schema, Meter meter)
+    {
+        int Fitting(string choice) => (schema[choice] as JsonArray ?? []).OfType<JsonObject>().Count(Fits);
+        bool Fits(JsonObject choice) => !Check(value, choice, meter).Any();
         if (schema["allOf"] is JsonArray all && Fitting("allOf") < all.Count) yield return "does not match every schema in allOf";
         if (schema["anyOf"] is JsonArray && !IsTrue(schema[IntOrString]) && Fitting("anyOf") == 0)
             yield return "matches no schema in anyOf";
         if (schema["oneOf"] is JsonArray && Fitting("oneOf") is var fitting and not 1)
             yield return $"matches {fitting} schemas in oneOf, not exactly one";
-        if (schema["not"] is JsonObject other && !Check(value, other).Any()) yield return "matches the schema in not";
+        if (schema["not"] is JsonObject other && Fits(other)) yield return "matches the schema in not";
     }
 
     static bool IsOfType(JsonNode value, JsonObject schema)

@@ -45,8 +45,7 @@ sealed class PolicyAdmission(AdmissionRequest request, Requester requester, Clus
             var variables = new AdmissionVariables(await request.ConvertAsync(kind, node, ct), request, requester.Caller);
             foreach (var parameters in found)
             {
-                var run = new PolicyRun(policy, variables, JsonValues.Of(parameters));
-                run.Evaluate();
+                var run = await request.Deadline.RunAsync(meter => PolicyRun.Of(policy, variables, JsonValues.Of(parameters), meter), ct);
                 foreach (var failure in run.Failures) Act(binding, failure);
                 foreach (var (key, value) in run.Annotations) requester.Annotate($"{binding.PolicyName}/{key}", value);
             }

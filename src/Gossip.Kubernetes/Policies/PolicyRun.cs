@@ -13,9 +13,9 @@ sealed record PolicyFailure(string Message, int Index = 0, string Reason = "")
 }
 
 /// <summary>One evaluation of a policy, for one request and one parameter object. It is also the value of <c>variables</c>.</summary>
-sealed class PolicyRun(AdmissionPolicy policy, AdmissionVariables request, object parameters) : CelMap
+sealed class PolicyRun(AdmissionPolicy policy, AdmissionVariables request, object parameters, Meter meter) : CelMap
 {
-    readonly CostBudget budget = new(CostBudget.PerObject);
+    readonly CostBudget budget = new(CostBudget.PerObject, meter);
     readonly Dictionary<string, object> evaluated = [];
 
     public List<PolicyFailure> Failures { get; } = [];
@@ -26,30 +26,37 @@ sealed class PolicyRun(AdmissionPolicy policy, AdmissionVariables request, objec
 
     public override IEnumerable<object> Keys => policy.Variables.Keys;
 
+    public static PolicyRun Of(AdmissionPolicy policy, AdmissionVariables request, object parameters, Meter meter)
+    {
+        var run = new PolicyRun(policy, request, parameters, meter);
+        run.Evaluate();
+        return run;
+    }
+
     public override object? Find(object key)
     {
         if (key is not string name || !policy.Variables.TryGetValue(name, out var program)) return null;
         if (evaluated.TryGetValue(name, out var known)) return known;
         evaluated[name] = new CelError($"the variable {name} refers to itself"); // possible through dyn(variables)
-        var result = program.Evaluate(Variable, budget);
+        var result = meter.Keep(() => program.Evaluate(Variable, budget));
         if (result is CelError error) result = new CelError($"composited variable \"{name}\" fails to evaluate: {error.Message}");
         return evaluated[name] = result;
     }
 
-    public void Evaluate()
+    void Evaluate()
     {
         // As in Kubernetes, match conditions do not get the namespace.
         var (isMet, error) = MatchConditions.Evaluate(
-            policy.Conditions, name => name == AdmissionVariables.Namespace ? CelNull.Value : Variable(name));
+            policy.Conditions, name => name == AdmissionVariables.Namespace ? CelNull.Value : Variable(name), meter);
         if (error is not null) AddError(new(error));
         if (!isMet) return;
         foreach (var (index, validation) in policy.Validations.Index())
         {
             var result = validation.Program.Evaluate(Variable, budget);
             if (result is true) continue;
-            if (budget.IsSpent)
+            if (result is CelError && budget.WhySpent() is { } why)
             {
-                AddError(new(CostBudget.SpentMessage, index));
+                AddError(new(why, index));
                 return;
             }
             if (result is CelError) AddError(new(MatchConditions.Explain(validation.Program, result), index));

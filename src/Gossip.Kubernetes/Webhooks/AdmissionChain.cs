@@ -68,7 +68,7 @@ sealed class AdmissionChain(ClusterAccess node)
                 if (isAgain && (!hook.IsReinvoked || lastSeen[i] is null || lastSeen[i] == request.Object) || !hook.Match.Selects(request))
                     continue;
                 var converted = await request.ConvertAsync(kind, node, ct);
-                if (!MeetsConditions(hook, converted, request)) continue;
+                if (!await MeetsConditionsAsync(hook, converted, request, ct)) continue;
                 if (await CallAsync(hook, converted, request, ct) is { } patch && Apply(patch, converted.Object, hook) is { } patched)
                     request = request with { Object = await node.Conversions.ConvertAsync(patched, kind, request.Kind, ct) };
                 lastSeen[i] = request.Object;
@@ -87,7 +87,7 @@ sealed class AdmissionChain(ClusterAccess node)
         {
             if (!hook.Match.Selects(request)) continue;
             var converted = await request.ConvertAsync(kind, node, ct);
-            if (MeetsConditions(hook, converted, request)) calls.Add((hook, converted));
+            if (await MeetsConditionsAsync(hook, converted, request, ct)) calls.Add((hook, converted));
         }
         await Task.WhenAll(calls.Select(call => CallAsync(call.Hook, call.Converted, request, ct)));
     }
@@ -102,13 +102,15 @@ sealed class AdmissionChain(ClusterAccess node)
     }
 
     /// <summary>A stored condition that does not compile counts as true, so the webhook is still called.</summary>
-    bool MeetsConditions(AdmissionWebhook hook, AdmissionRequest converted, AdmissionRequest original)
+    async Task<bool> MeetsConditionsAsync(
+        AdmissionWebhook hook, AdmissionRequest converted, AdmissionRequest original, CancellationToken ct)
     {
         if (hook.Conditions.Length == 0) return true;
         foreach (var broken in hook.Conditions.Where(condition => condition.Error is not null))
             Requester!.WarnSkipped($"a match condition of webhook \"{hook.Name}\"", broken);
         var variables = new AdmissionVariables(converted, original, Requester!.Caller);
-        var (isMet, error) = MatchConditions.Evaluate(hook.Conditions.Where(condition => condition.Error is null), variables.Find);
+        var conditions = hook.Conditions.Where(condition => condition.Error is null);
+        var (isMet, error) = await original.Deadline.RunAsync(meter => MatchConditions.Evaluate(conditions, variables.Find, meter), ct);
         return error is null || hook.IgnoresFailure
             ? isMet
             : throw new RequestRejected(Statuses.Forbidden(original.Kind, original.Name.Name, error));

@@ -21,6 +21,9 @@ sealed record AdmissionRequest(ClusterIndex Cluster, Operation Operation, Served
 
     public bool DryRun { get; init; }
 
+    /// <summary>Shared by all that one write is checked for.</summary>
+    public WriteDeadline Deadline { get; init; } = new();
+
     public string Verb => Operation.ToString().ToUpperInvariant();
 
     /// <summary>Null for a cluster-scoped object, to which no namespace selector applies. A Namespace has its own.</summary>

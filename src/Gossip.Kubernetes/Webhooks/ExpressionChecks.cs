@@ -11,15 +11,16 @@ using Gossip.Kubernetes.Policies;
 namespace Gossip.Kubernetes.Webhooks;
 
 /// <summary>
-/// The part of a write's validation that needs CEL: a custom object meets its rules, and new expressions compile. These are not manifest
-/// rules, because they depend on the stored object, and must not reject what an earlier release stored.
+/// The part of a write's validation that needs CEL: a custom object meets its rules, and new expressions and patterns compile. These are
+/// not manifest rules, because they depend on the stored object, and must not reject what an earlier release stored.
 /// </summary>
 static class ExpressionChecks
 {
     /// <param name="result">Makes the object as an update would store it.</param>
     /// <param name="old">Null for a create.</param>
     /// <exception cref="RequestRejected"/>
-    public static void Check(Submission submission, Func<JsonObject> result, JsonObject? old, ClusterAccess node, ClusterIndex cluster)
+    public static async ValueTask CheckAsync(
+        Submission submission, Func<JsonObject> result, JsonObject? old, ClusterAccess node, ClusterIndex cluster, CancellationToken ct)
     {
         var requester = node.Admission.Requester;
         if (submission.Kind is CustomKind kind)
@@ -27,7 +28,8 @@ static class ExpressionChecks
             if (SchemaRules.Of(kind) is not { } rules) return;
             var root = kind.Normalize(old is null ? submission.Root : result());
             if (old is null && kind.StatusIs == StatusRole.WrittenApart) root.Remove(ManifestMapper.Status); // its default
-            var check = new RuleCheck(rules, root, old is null ? null : kind.Normalize(old));
+            var oldRoot = old is null ? null : kind.Normalize(old);
+            var check = await submission.Deadline.RunAsync(meter => new RuleCheck(rules, root, oldRoot, meter), ct);
             foreach (var warning in check.Warnings) requester?.Warn($"{warning}");
             var isWaived = requester?.MaySkipRulesOf(kind, cluster) == true;
             Report(check.Errors, isWaived, submission, requester);
@@ -62,7 +64,7 @@ static class ExpressionChecks
             select FieldError.Forbidden(
                 $"spec.versions[{version.Index}].schema",
                 "CEL rules under allOf, anyOf, oneOf or not would not be enforced: move them to the field itself");
-        return [.. problems.Concat(misplaced).Take(StructuralSchema.MaxFindings)];
+        return [.. problems.Concat(misplaced).Concat(SchemaPatterns.Problems(root)).Take(StructuralSchema.MaxFindings)];
     }
 
     static void Report(List<FieldError> errors, bool isWaived, Submission submission, Requester? requester)

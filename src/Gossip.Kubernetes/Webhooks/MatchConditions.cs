@@ -12,22 +12,25 @@ static class MatchConditions
 {
     const int MaxCount = 64;
 
+    public sealed record Outcome(bool IsMet, string? Error);
+
     public static CelProgram[] Compile(JsonNode? owner, IReadOnlyDictionary<string, CelType> variables) =>
         [.. Of(owner).Select(condition => new CelProgram(condition.Below("expression").AsText().Trim(), variables, CelType.Bool))];
 
     /// <summary>A condition that is false outweighs the errors of the others.</summary>
-    public static (bool IsMet, string? Error) Evaluate(IEnumerable<CelProgram> conditions, Func<string, object?> variables)
+    public static Outcome Evaluate(IEnumerable<CelProgram> conditions, Func<string, object?> variables, Meter meter)
     {
-        var budget = new CostBudget(CostBudget.PerMatch);
+        var budget = new CostBudget(CostBudget.PerMatch, meter);
         var errors = new List<string>();
         foreach (var condition in conditions)
         {
             var result = condition.Evaluate(variables, budget);
-            if (budget.IsSpent) return (false, CostBudget.SpentMessage);
-            if (result is false) return (false, null);
-            if (result is not true) errors.Add(Explain(condition, result));
+            if (result is true) continue;
+            if (result is false) return new(false, null);
+            if (budget.WhySpent() is { } why) return new(false, why);
+            errors.Add(Explain(condition, result));
         }
-        return errors switch { [] => (true, null), [var only] => (false, only), _ => (false, $"[{string.Join(", ", errors)}]") };
+        return new(errors.Count == 0, errors switch { [] => null, [var only] => only, _ => $"[{string.Join(", ", errors)}]" });
     }
 
     /// <summary>For a result that is an error or has the wrong type.</summary>

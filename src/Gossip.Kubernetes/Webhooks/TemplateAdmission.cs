@@ -23,7 +23,10 @@ static class TemplateAdmission
     {
         var kind = submission.Kind;
         if (submission.OfStatus || kind.PodOf(submission.Root) is not { Prefix.Length: > 0, Template: var sent }) return submission;
-        var pod = new AdmissionRequest(cluster, Operation.Create, PodKind.Instance, PodKind.Instance.Name(submission.Name.Namespace, ""));
+        var pod = new AdmissionRequest(cluster, Operation.Create, PodKind.Instance, PodKind.Instance.Name(submission.Name.Namespace, ""))
+        {
+            Deadline = submission.Deadline,
+        };
         var stored = held is null ? null : kind.PodOf(ManifestMapper.ToJson(held))?.Template;
         var original = OriginalTemplate.Of(stored);
         if (original is null && !OriginalTemplate.IsIn(sent) && !node.Admission.Intercepts(pod)) return submission;

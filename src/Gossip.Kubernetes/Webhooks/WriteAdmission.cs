@@ -31,9 +31,12 @@ static class WriteAdmission
     public static async Task ValidateAsync(
         Submission submission, Func<JsonObject> result, JsonObject? old, ClusterAccess node, ClusterIndex cluster, CancellationToken ct)
     {
-        ExpressionChecks.Check(submission, result, old, node, cluster);
+        await ExpressionChecks.CheckAsync(submission, result, old, node, cluster, ct);
         var request = new AdmissionRequest(
-            cluster, old is null ? Operation.Create : Operation.Update, submission.Kind, submission.Name, submission.Manager.Subresource);
+            cluster, old is null ? Operation.Create : Operation.Update, submission.Kind, submission.Name, submission.Manager.Subresource)
+        {
+            Deadline = submission.Deadline,
+        };
         if (node.Admission.Intercepts(request))
             await node.Admission.ValidateAsync(WithObjects(request, result(), old) with { DryRun = submission.DryRun }, ct);
         await CascadeAdmission.ReviewWriteAsync(node, submission, result, old, cluster, ct);

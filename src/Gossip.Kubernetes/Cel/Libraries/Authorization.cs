@@ -41,9 +41,6 @@ sealed record AccessCheck(AccessTable Table, Caller Caller) : ICelValue
 /// <summary>Kubernetes' authorizer library, over the cluster's roles.</summary>
 static class Authorization
 {
-    /// <summary>As in Kubernetes, so an expression can make two checks.</summary>
-    const int CheckCost = 350_000;
-
     public static void AddTo(Functions table)
     {
         Add("Authorizer path(string) PathCheck", (check, path) => check with { Type = AccessCheck.OfPath, Path = path });
@@ -73,7 +70,6 @@ static class Authorization
 
     static AccessCheck Decide(Arguments a)
     {
-        a.Budget.Spend(CheckCost);
         var check = a.Get<AccessCheck>(0);
         return check with { Type = AccessCheck.Decision, IsAllowed = check.Allows(a.Text(1)) };
     }

@@ -16,8 +16,24 @@ static class CodePoints
     public static int? Offset(string text, long index)
     {
         var offset = 0;
-        for (; index > 0 && offset < text.Length; index--) offset += char.IsSurrogatePair(text, offset) ? 2 : 1;
+        for (; index > 0 && offset < text.Length; index--) offset = Next(text, offset);
         return index == 0 ? offset : null;
+    }
+
+    /// <summary>The offset after the code point at this one; at the end of the text, the same.</summary>
+    public static int Next(string text, int offset) =>
+        offset == text.Length ? offset : offset + (char.IsSurrogatePair(text, offset) ? 2 : 1);
+
+    public static string Reverse(string text)
+    {
+        var reversed = new char[text.Length];
+        var end = text.Length;
+        foreach (var rune in text.EnumerateRunes())
+        {
+            end -= rune.Utf16SequenceLength;
+            rune.EncodeToUtf16(reversed.AsSpan(end));
+        }
+        return new(reversed);
     }
 
     public static int Compare(string left, string right)

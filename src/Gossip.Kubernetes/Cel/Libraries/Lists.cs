@@ -28,7 +28,7 @@ static class Lists
     {
         foreach (var item in a.List(0).Items)
         {
-            a.Budget.Scan(25 + ((item as string)?.Length ?? (item as byte[])?.Length ?? 0));
+            a.Meter.Check();
             yield return item;
         }
     }
@@ -47,11 +47,8 @@ static class Lists
     };
 
     static long IndexOf(Arguments a, IEnumerable<int> order) =>
-        order.FirstOrDefault(at => Equality.Holds(a.List(0)[at], a[1], a.Budget), -1);
+        order.FirstOrDefault(at => Equality.Holds(a.List(0)[at], a[1], a.Meter), -1);
 
-    static Func<object, bool> IsIn(Arguments a, int list) => wanted =>
-    {
-        a.Budget.Visit(1);
-        return a.List(list).Items.Any(item => Equality.Holds(wanted, item, a.Budget));
-    };
+    static Func<object, bool> IsIn(Arguments a, int list) =>
+        wanted => a.List(list).Items.Any(item => Equality.Holds(wanted, item, a.Meter));
 }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Gossip.Kubernetes.Cel.Values;
 
 namespace Gossip.Kubernetes.Cel.Libraries;
@@ -14,16 +15,16 @@ static class Operators
         table.Add("!_(bool) bool", a => !a.Get<bool>(0));
         table.Add("-_(int) int", a => checked(-a.Int(0)));
         table.Add("-_(double) double", a => -a.Get<double>(0));
-        table.Add("_==_(A,A) bool", a => Equality.Holds(a[0], a[1], a.Budget));
-        table.Add("_!=_(A,A) bool", a => !Equality.Holds(a[0], a[1], a.Budget));
-        table.Add("@in(A,list:A) bool", a => a.List(1).Items.Any(item => Equality.Holds(a[0], item, a.Budget)));
+        table.Add("_==_(A,A) bool", a => Equality.Holds(a[0], a[1], a.Meter));
+        table.Add("_!=_(A,A) bool", a => !Equality.Holds(a[0], a[1], a.Meter));
+        table.Add("@in(A,list:A) bool", a => a.List(1).Items.Any(item => Equality.Holds(a[0], item, a.Meter)));
         table.Add("@in(A,map:A:B) bool", a => a.Get<CelMap>(1).Find(a[0]) is not null);
         AddArithmetic<long>(table, "int");
         AddArithmetic<ulong>(table, "uint");
         AddArithmetic<double>(table, "double");
         table.Add("_+_(string,string) string", a => a.Text(0) + a.Text(1));
         table.Add("_+_(bytes,bytes) bytes", a => (byte[])[.. a.Get<byte[]>(0), .. a.Get<byte[]>(1)]);
-        table.Add("_+_(list:A,list:A) list:A", a => Concat(a.List(0), a.List(1), a.Budget));
+        table.Add("_+_(list:A,list:A) list:A", a => Concat(a.List(0), a.List(1), a.Meter));
         var numbers = Ordered[..3];
         foreach (var left in Ordered)
             foreach (var right in numbers.Contains(left) ? numbers : [left])
@@ -70,11 +71,19 @@ static class Operators
     };
 
     /// <summary>Adding to a set is a union. Adding to a list of type map replaces the items that have the same keys.</summary>
-    static CelList Concat(CelList left, CelList right, CostBudget budget)
+    static CelList Concat(CelList left, CelList right, Meter meter)
     {
-        if (left.MapKeys is null) return new([.. left.Items, .. right.Items]);
-        var merged = new OrderedDictionary<object, object>(Equality.Identity(left.MapKeys, budget));
+        if (left.MapKeys is null) return Chain(left, right, meter);
+        var merged = new OrderedDictionary<object, object>(Equality.Identity(left.MapKeys, meter));
         foreach (var item in left.Items.Concat(right.Items)) merged[item] = item;
         return new([.. merged.Values]) { MapKeys = left.MapKeys };
     }
+
+    /// <summary>Copies nothing, because Kubernetes charges only one step for it.</summary>
+    static CelList Chain(CelList left, CelList right, Meter meter) => new(checked(left.Count + right.Count), at =>
+    {
+        meter.Check();
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        return at < left.Count ? left[at] : right[at - left.Count];
+    });
 }

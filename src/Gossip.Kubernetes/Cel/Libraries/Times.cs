@@ -6,9 +6,6 @@ namespace Gossip.Kubernetes.Cel.Libraries;
 /// <summary>Arithmetic with timestamps and durations, and their parts.</summary>
 static class Times
 {
-    /// <summary>A time zone that is not cached is read from disk.</summary>
-    const int ZoneCost = 20;
-
     public static void AddTo(Functions table)
     {
         table.Add("_+_(duration,duration) duration", a => new CelDuration(checked(Length(a[0]) + Length(a[1]))));
@@ -42,7 +39,6 @@ static class Times
         table.Add($"timestamp {name}() int", a => part(a.Get<CelTimestamp>(0).Utc));
         table.Add($"timestamp {name}(string) int", a =>
         {
-            a.Budget.Spend(ZoneCost);
             var offset = OffsetOf(a.Text(1), a.Get<CelTimestamp>(0).Utc);
             return part(CelTimestamp.Checked(Instant(a[0]) + (long)offset.TotalNanoseconds).Utc);
         });

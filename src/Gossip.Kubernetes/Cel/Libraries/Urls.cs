@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Gossip.Kubernetes.Cel.Values;
 
@@ -20,40 +21,34 @@ static class Urls
 
     public static void AddTo(Functions table)
     {
-        table.Add("url(string) kubernetes.URL", a => ToUrl(Charged(a)));
-        table.Add("isURL(string) bool", a => IsValid(Charged(a)));
+        table.Add("url(string) kubernetes.URL", a => ToUrl(a.Text(0)));
+        table.Add("isURL(string) bool", a => IsValid(a.Text(0)));
         table.Add("kubernetes.URL getScheme() string", a => a.Get<Url>(0).Scheme);
         table.Add("kubernetes.URL getHost() string", a => a.Get<Url>(0).Host);
         table.Add("kubernetes.URL getHostname() string", a => a.Get<Url>(0).Hostname);
         table.Add("kubernetes.URL getPort() string", a => a.Get<Url>(0).Port);
-        table.Add("kubernetes.URL getEscapedPath() string", a => Escape(a.Get<Url>(0).Path));
-        table.Add("kubernetes.URL getQuery() map:string:list:string", a => QueryOf(a.Get<Url>(0).Query, a.Budget));
+        table.Add("kubernetes.URL getEscapedPath() string", a => Escape(a.Get<Url>(0).Path, a.Meter));
+        table.Add("kubernetes.URL getQuery() map:string:list:string", a => QueryOf(a.Get<Url>(0).Query, a.Meter));
     }
 
     public static bool IsValid(string text) => Parse(text) is not null;
-
-    static string Charged(Arguments a)
-    {
-        a.Budget.Visit(a.Text(0).Length);
-        return a.Text(0);
-    }
 
     static object ToUrl(string text)
     {
         var (located, fragment) = Cut(text, '#');
         if (IsValid(text) && HasValidEscapes(fragment) && Parse(located) is { } url) return url with { Fragment = fragment };
-        var why = text.Any(IsControl) ? "net/url: invalid control character in URL"
+        var why = HasControl(text) ? "net/url: invalid control character in URL"
             : text.Length == 0 ? "empty url"
             : "invalid URI for request";
         return new CelError($"URL parse error during conversion from string: parse {Strings.Quote(text)}: {why}");
     }
 
-    static bool IsControl(char letter) => letter is < ' ' or '\x7f';
+    static bool HasControl(string text) => text.AsSpan().ContainsAnyInRange('\0', '\x1f') || text.Contains('\x7f');
 
     /// <summary>An absolute URL or an absolute path; null for anything else. As in a request line, a # is an ordinary character.</summary>
     static Url? Parse(string text)
     {
-        if (text.Any(IsControl)) return null;
+        if (HasControl(text)) return null;
         var colon = text.IndexOf(':');
         var hasScheme = colon > 0 && char.IsAsciiLetter(text[0]) && Has(text[..colon], "+-.");
         if (!hasScheme && !text.StartsWith('/')) return null;
@@ -65,32 +60,62 @@ static class Urls
         var authority = Cut(path[2..], '/').Before;
         var host = authority.LastIndexOf('@') + 1;
         var url = new Url(scheme, authority[..host], authority[host..], path[(2 + authority.Length)..], query);
-        var isHostValid = Has(string.Concat(url.Host.Where(char.IsAscii)), $"{Unreserved}{SubDelimiters}:[]<>\"%")
+        var isHostValid = Has(url.Host, $"{Unreserved}{SubDelimiters}:[]<>\"%", allowsUnicode: true)
             && (!url.Host.StartsWith('[') || url.Host.Contains(']'));
-        return isHostValid && url.Port.All(char.IsAsciiDigit) && Has(url.User, $"{Unreserved}{SubDelimiters}:%@") ? url : null;
+        var isPortValid = !url.Port.AsSpan().ContainsAnyExceptInRange('0', '9');
+        return isHostValid && isPortValid && Has(url.User, $"{Unreserved}{SubDelimiters}:%@") ? url : null;
     }
 
-    static bool Has(string text, string others) => text.All(c => char.IsAsciiLetterOrDigit(c) || others.Contains(c));
+    static bool Has(ReadOnlySpan<char> text, string others, bool allowsUnicode = false)
+    {
+        foreach (var letter in text)
+        {
+            var isAllowed = char.IsAscii(letter) ? char.IsAsciiLetterOrDigit(letter) || others.Contains(letter) : allowsUnicode;
+            if (!isAllowed) return false;
+        }
+        return true;
+    }
 
-    static bool HasValidEscapes(string text) =>
-        text.Split('%').Skip(1).All(rest => rest.Length >= 2 && char.IsAsciiHexDigit(rest[0]) && char.IsAsciiHexDigit(rest[1]));
+    static bool HasValidEscapes(string text)
+    {
+        for (var at = text.IndexOf('%'); at >= 0; at = text.IndexOf('%', at + 1))
+            if (!Uri.IsHexEncoding(text, at)) return false;
+        return true;
+    }
 
     static (string Before, string After) Cut(string text, char separator) =>
         text.Split(separator, 2) is [var before, var after] ? (before, after) : (text, "");
 
-    static string Escape(string path) => Has(path, $"{Unreserved}{SubDelimiters}:@[]/%")
-        ? path
-        : string.Concat(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(path))
-            .Select(one => Has($"{(char)one}", $"{Unreserved}$&+,/:;=@") ? $"{(char)one}" : $"%{one:X2}"));
-
-    static BuiltMap QueryOf(string query, CostBudget budget)
+    static string Escape(string path, Meter meter)
     {
-        budget.Visit(query.Length);
+        if (Has(path, $"{Unreserved}{SubDelimiters}:@[]/%")) return path;
+        var escaped = new StringBuilder();
+        foreach (var one in Encoding.UTF8.GetBytes(Uri.UnescapeDataString(path)))
+        {
+            meter.Check(sizeof(char) * (long)escaped.Length);
+            if (Has([(char)one], $"{Unreserved}$&+,/:;=@")) escaped.Append((char)one);
+            else escaped.Append(CultureInfo.InvariantCulture, $"%{one:X2}");
+        }
+        return escaped.ToString();
+    }
+
+    static BuiltMap QueryOf(string query, Meter meter)
+    {
+        var lists = new Dictionary<string, List<object>>();
+        foreach (var pair in Strings.Split(query, "&", -1, meter))
+        {
+            if (pair.Length == 0 || pair.Contains(';') || !HasValidEscapes(pair)) continue;
+            var (key, value) = Cut(pair, '=');
+            key = Decode(key);
+            if (!lists.TryGetValue(key, out var values)) lists[key] = values = [];
+            values.Add(Decode(value));
+        }
         var map = new BuiltMap();
-        var pairs = query.Split('&').Where(pair => pair.Length > 0 && !pair.Contains(';') && HasValidEscapes(pair))
-            .Select(pair => Cut(pair, '='));
-        foreach (var values in pairs.GroupBy(pair => Decode(pair.Before), pair => Decode(pair.After)))
-            map.Add(values.Key, new CelList([.. values]));
+        foreach (var (key, values) in lists)
+        {
+            meter.Check();
+            map.Add(key, new CelList(values));
+        }
         return map;
 
         static string Decode(string text) => Uri.UnescapeDataString(text.Replace('+', ' '));

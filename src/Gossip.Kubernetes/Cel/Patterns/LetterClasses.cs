@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Gossip.Kubernetes.Cel.Patterns;
 
-/// <summary>RE2's named classes of code points. All but the Unicode categories are ASCII only.</summary>
+/// <summary>RE2's named classes of code points. All but the Unicode categories and scripts are ASCII only.</summary>
 static class LetterClasses
 {
     /// <summary>Two letters for each <see cref="UnicodeCategory"/>, in its order.</summary>
@@ -40,13 +40,15 @@ static class LetterClasses
         _ => null,
     };
 
-    /// <summary>Of <c>\p{name}</c>. .NET has no tables of scripts, such as Greek.</summary>
+    /// <summary>Of <c>\p{name}</c>: a category such as Lu, or a script such as Greek.</summary>
     public static Func<int, bool>? Unicode(string name)
     {
         if (name == "Any") return _ => true;
         var included = Categories.Chunk(2).Select(pair => name.Length > 0 && pair.AsSpan().StartsWith(name)).ToArray();
-        return included.Contains(true) ? letter => included[(int)CharUnicodeInfo.GetUnicodeCategory(letter)] : null;
+        return included.Contains(true) ? letter => included[(int)CharUnicodeInfo.GetUnicodeCategory(letter)] : Scripts.Find(name);
     }
+
+    public static Func<int, bool> Between(int first, int last) => letter => letter >= first && letter <= last;
 
     public static Func<int, bool> IgnoringCase(Func<int, bool> matches) => letter =>
         matches(letter) || matches(Rune.ToLowerInvariant(new(letter)).Value) || matches(Rune.ToUpperInvariant(new(letter)).Value);

@@ -9,8 +9,13 @@ namespace Gossip.Kubernetes.Cel.Patterns;
 /// </summary>
 sealed class Pattern
 {
-    /// <summary>Of instructions and of the nodes that they come from. Nested counted repetitions multiply.</summary>
-    const int MaxSize = 100_000;
+    /// <summary>Of instructions and of the nodes that they come from. Nested counted repetitions multiply. Go's limit is similar.</summary>
+    const int MaxSize = 3_000_000;
+
+    /// <summary>The steps of a search between two checks of its meter.</summary>
+    const int StepsPerCheck = 1_024;
+
+    const string TooLarge = "error parsing regexp: expression too large";
 
     const int Matched = 0;
 
@@ -21,13 +26,27 @@ sealed class Pattern
 
     readonly List<Instruction> program = [default];
     readonly int entry;
+    int size;
 
-    public Pattern(PatternNode root, CostBudget budget) => entry = Emit(root, Matched, budget);
+    public Pattern(PatternNode root, Meter meter) => entry = Emit(root, Matched, meter);
 
-    public int Size { get; private set; }
+    /// <summary>What is wrong with a pattern in a schema or an expression; null if nothing is.</summary>
+    public static string? ProblemOf(string source)
+    {
+        if (source.Length > Syntax.Parser.MaxLength) return $"the pattern has over {Syntax.Parser.MaxLength} characters";
+        try
+        {
+            // It is not compiled, because a short pattern can have a long program.
+            var parsed = PatternParser.Parse(source, new Meter(Meter.MaxTime, Meter.MaxBytes, CancellationToken.None));
+            return SizeOf(parsed) <= MaxSize ? null : TooLarge;
+        }
+        catch (Exception failed) when (failed is CelException or LimitExceededException)
+        {
+            return failed is CelException ? failed.Message : TooLarge;
+        }
+    }
 
-    /// <summary>Whether its program would be short enough.</summary>
-    public static bool Fits(PatternNode root) => SizeOf(root) <= MaxSize;
+    public bool IsMatch(string text, Meter meter) => new Search(this, text, meter).Find(0) is not null;
 
     static double SizeOf(PatternNode node) => 1 + node switch
     {
@@ -38,45 +57,43 @@ sealed class Pattern
     };
 
     /// <summary>The leftmost matches that do not overlap.</summary>
-    public IEnumerable<string> FindAll(string text, CostBudget budget)
+    public IEnumerable<string> FindAll(string text, Meter meter)
     {
-        budget.Scan(program.Count);
-        var search = new Search(this, text, budget);
+        var search = new Search(this, text, meter);
         for (int from = 0, lastEnd = -1; from <= text.Length && search.Find(from) is var (start, end); lastEnd = end)
         {
-            budget.Spend(1);
             if (end > lastEnd) yield return text[start..end]; // not an empty match right after another
             from = end > start ? end : end + Width(LetterAt(text, end));
         }
     }
 
     /// <returns>The first instruction of the node, which ends by going to <paramref name="next"/>.</returns>
-    int Emit(PatternNode node, int next, CostBudget budget)
+    int Emit(PatternNode node, int next, Meter meter)
     {
-        budget.Visit(1);
-        if (++Size > MaxSize) throw new CelException("error parsing regexp: expression too large");
+        meter.Check();
+        if (++size > MaxSize) throw new CelException(TooLarge);
         return node switch
         {
-            PatternNode.Sequence sequence => Enumerable.Reverse(sequence.Parts).Aggregate(next, (after, part) => Emit(part, after, budget)),
+            PatternNode.Sequence sequence => Enumerable.Reverse(sequence.Parts).Aggregate(next, (after, part) => Emit(part, after, meter)),
             PatternNode.Choice choice =>
-                choice.Alternatives.ConvertAll(one => Emit(one, next, budget)).Aggregate((first, second) => Add(new(null, first, second))),
-            PatternNode.Repeat repeat => EmitRepeat(repeat, next, budget),
+                choice.Alternatives.ConvertAll(one => Emit(one, next, meter)).Aggregate((first, second) => Add(new(null, first, second))),
+            PatternNode.Repeat repeat => EmitRepeat(repeat, next, meter),
             _ => Add(new(node, next)),
         };
     }
 
-    int EmitRepeat(PatternNode.Repeat repeat, int exit, CostBudget budget)
+    int EmitRepeat(PatternNode.Repeat repeat, int exit, Meter meter)
     {
         var first = exit;
         if (repeat.Max is null)
         {
             var loop = Add(default);
-            var body = Emit(repeat.Body, loop, budget);
+            var body = Emit(repeat.Body, loop, meter);
             program[loop] = Fork(body);
             first = repeat.Min > 0 ? body : Add(Fork(body));
         }
-        for (var optional = repeat.Min; optional < repeat.Max; optional++) first = Add(Fork(Emit(repeat.Body, first, budget)));
-        for (var required = repeat.Max is null ? 1 : 0; required < repeat.Min; required++) first = Emit(repeat.Body, first, budget);
+        for (var optional = repeat.Min; optional < repeat.Max; optional++) first = Add(Fork(Emit(repeat.Body, first, meter)));
+        for (var required = repeat.Max is null ? 1 : 0; required < repeat.Min; required++) first = Emit(repeat.Body, first, meter);
         return first;
 
         Instruction Fork(int body) => repeat.IsGreedy ? new(null, body, exit) : new(null, exit, body);
@@ -93,13 +110,13 @@ sealed class Pattern
 
     static int Width(int letter) => letter > char.MaxValue ? 2 : 1;
 
-    sealed class Search(Pattern pattern, string text, CostBudget budget)
+    sealed class Search(Pattern pattern, string text, Meter meter)
     {
         /// <summary>For each instruction, the last step that reached it.</summary>
         readonly int[] reached = new int[pattern.program.Count];
         readonly Stack<int> pending = new();
         readonly List<Thread> waiting = [], advanced = [];
-        int step;
+        int step, sinceCheck;
 
         public (int Start, int End)? Find(int from)
         {
@@ -119,7 +136,7 @@ sealed class Pattern
                     }
                     var instruction = pattern.program[thread.Instruction];
                     var test = (PatternNode.Letter)instruction.Test!;
-                    budget.Scan(test.Cost);
+                    Count(test.Cost);
                     if (letter >= 0 && test.Matches(letter)) advanced.Add(thread with { Instruction = instruction.Next });
                 }
             }
@@ -136,7 +153,7 @@ sealed class Pattern
                 {
                     if (reached[at] == step) continue;
                     reached[at] = step;
-                    budget.Scan(2);
+                    Count(1);
                     var (test, next, other) = pattern.program[at];
                     if (at == Matched || test is PatternNode.Letter)
                     {
@@ -147,6 +164,14 @@ sealed class Pattern
                     if (test is not PatternNode.Boundary boundary || boundary.Holds(before, after)) pending.Push(next);
                 }
             advanced.Clear();
+        }
+
+        void Count(int steps)
+        {
+            sinceCheck += steps;
+            if (sinceCheck < StepsPerCheck) return;
+            sinceCheck = 0;
+            meter.Check();
         }
     }
 }

@@ -7,6 +7,9 @@ sealed class PatternParser(PatternReader reader)
 {
     const int MaxRepeat = 1000, MaxDepth = 200;
 
+    /// <summary>A long text repeats few letters. The key of one that ignores case is its complement.</summary>
+    readonly Dictionary<int, PatternNode.Letter> literals = [];
+
     Flags flags;
     int depth;
 
@@ -15,9 +18,9 @@ sealed class PatternParser(PatternReader reader)
     enum Flags { IgnoreCase = 1, Multiline = 2, DotAll = 4, Ungreedy = 8 }
 
     /// <exception cref="Values.CelException"/>
-    public static PatternNode Parse(string source)
+    public static PatternNode Parse(string source, Meter meter)
     {
-        var reader = new PatternReader(source);
+        var reader = new PatternReader(source, meter);
         var parsed = new PatternParser(reader).Choice();
         return reader.Rest.IsEmpty ? parsed : throw reader.Error("unexpected )");
     }
@@ -97,8 +100,13 @@ sealed class PatternParser(PatternReader reader)
         return reader.NamedClass(ignoresCase) is { } named ? new(named) : Literal(reader.Literal());
     }
 
-    PatternNode.Letter Literal(int wanted) =>
-        new(reader.Class(letter => letter == wanted, isNegated: false, flags.HasFlag(Flags.IgnoreCase)));
+    PatternNode.Letter Literal(int wanted)
+    {
+        var ignoresCase = flags.HasFlag(Flags.IgnoreCase);
+        var key = ignoresCase ? ~wanted : wanted;
+        if (literals.TryGetValue(key, out var known)) return known;
+        return literals[key] = new(reader.Class(LetterClasses.Between(wanted, wanted), isNegated: false, ignoresCase));
+    }
 
     /// <summary>Null for <c>(?i)</c>, which sets flags for the rest of the group around it.</summary>
     PatternNode.Choice? Group()

@@ -1,13 +1,23 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Kubernetes.Cel.Values;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Cel.Patterns;
 
 /// <summary>A position in a regular expression, and the reading of what stands for one code point: escapes and classes.</summary>
-sealed class PatternReader(string source)
+sealed class PatternReader(string source, Meter meter)
 {
-    public int At { get; set; }
+    /// <summary>All parsing moves this, so it is where the meter is checked.</summary>
+    public int At
+    {
+        get;
+        set
+        {
+            meter.Check();
+            field = value;
+        }
+    }
 
     public ReadOnlySpan<char> Rest => source.AsSpan(At);
 
@@ -34,7 +44,7 @@ sealed class PatternReader(string source)
         return rune.Value;
     }
 
-    public CelException Error(string problem) => new($"error parsing regexp: {problem}: `{source}`");
+    public CelException Error(string problem) => new($"error parsing regexp: {problem}: `{Names.Shorten(source)}`");
 
     /// <summary>After the opening bracket.</summary>
     public PatternNode.Letter Bracket(bool ignoresCase)
@@ -101,6 +111,6 @@ sealed class PatternReader(string source)
     {
         var first = Literal();
         var last = Rest is ['-', not ']', ..] && Accept("-") ? Literal() : first;
-        return Class(first <= last ? letter => letter >= first && letter <= last : null, isNegated: false, ignoresCase);
+        return Class(first <= last ? LetterClasses.Between(first, last) : null, isNegated: false, ignoresCase);
     }
 }

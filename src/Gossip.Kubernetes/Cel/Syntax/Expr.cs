@@ -1,3 +1,5 @@
+using Gossip.Kubernetes.Cel.Values;
+
 namespace Gossip.Kubernetes.Cel.Syntax;
 
 /// <summary>A node of a parsed expression. Immutable once it is checked.</summary>
@@ -19,6 +21,14 @@ abstract record Expr(int At)
     {
         public Overload[] Overloads { get; } = Functions.Find(Name);
 
+        /// <summary>It is <c>or</c> or <c>orValue</c>, whose argument is evaluated only if it is needed.</summary>
+        public bool IsAlternative { get; } = HasReceiver && Name is "or" or "orValue";
+
+        /// <summary>Kubernetes evaluates many calls with a constant for free, such as <c>in ['a']</c> or <c>duration('1h')</c>.</summary>
+        public int Steps { get; } = Name is "or" or "orValue" || Array.Exists(Arguments, IsConstant) ? 0 : 1;
+
+        public Func<object[], long>? Cost { get; } = Costs.Of(Name);
+
         /// <summary>Set by the checker if only one fits. An empty list does not show its item type to the evaluator.</summary>
         public Overload? Chosen { get; set; }
     }
@@ -28,7 +38,13 @@ abstract record Expr(int At)
 
     public sealed record Conditional(int At, Expr Condition, Expr Then, Expr Else) : Expr(At);
 
-    public sealed record ListOf(int At, Entry[] Items) : Expr(At);
+    public sealed record ListOf(int At, Entry[] Items) : Expr(At)
+    {
+        /// <summary>Its value, if all its items are literals.</summary>
+        public CelList? Constant { get; } = Array.TrueForAll(Items, item => item is { Value: Literal, IsOptional: false })
+            ? new(Array.ConvertAll(Items, item => ((Literal)item.Value).Value))
+            : null;
+    }
 
     public sealed record MapOf(int At, Entry[] Entries) : Expr(At);
 
@@ -37,6 +53,8 @@ abstract record Expr(int At)
 
     /// <param name="Key">Null in a list.</param>
     public sealed record Entry(Expr? Key, Expr Value, bool IsOptional);
+
+    static bool IsConstant(Expr expr) => expr is Literal or ListOf { Constant: not null };
 }
 
 enum Macro : byte { All, Exists, ExistsOne, ToList, ToMap, ToEntries, OptionalMap, OptionalFlatMap }

@@ -1,11 +1,8 @@
 namespace Gossip.Kubernetes.Cel.Values;
 
-/// <summary>A list. One of <c>x-kubernetes-list-type</c> set or map has no order that matters. Not thread-safe.</summary>
-/// <param name="load">Makes an item when it is first read.</param>
-sealed class CelList(int count, Func<int, object> load) : ICelValue
+/// <summary>A list. One of <c>x-kubernetes-list-type</c> set or map has no order that matters.</summary>
+sealed class CelList(int count, Func<int, object> itemAt) : ICelValue
 {
-    object?[]? loaded;
-
     public CelList(IReadOnlyList<object> items) : this(items.Count, at => items[at])
     {
     }
@@ -17,9 +14,19 @@ sealed class CelList(int count, Func<int, object> load) : ICelValue
     /// <summary>The fields that identify an item: none in a set, and null in an ordinary list.</summary>
     public string[]? MapKeys { get; init; }
 
-    public object this[int at] => (loaded ??= new object?[count])[at] ??= load(at);
+    public object this[int at] => itemAt(at);
 
+    /// <summary>Does not tell its count, because a list that was added to itself can be too long to copy.</summary>
     /// <exception cref="CelException">An item does not fit its schema.</exception>
-    public IEnumerable<object> Items =>
-        Enumerable.Range(0, count).Select(at => this[at] is CelError error ? throw new CelException(error.Message) : this[at]);
+    public IEnumerable<object> Items
+    {
+        get
+        {
+            for (var at = 0; at < count; at++)
+            {
+                var item = itemAt(at);
+                yield return item is CelError error ? throw new CelException(error.Message) : item;
+            }
+        }
+    }
 }

@@ -5,27 +5,25 @@ namespace Gossip.Kubernetes.Cel.Values;
 /// <summary>CEL's <c>==</c>. Numbers of different types may be equal.</summary>
 static class Equality
 {
-    public static bool Holds(object left, object right, CostBudget budget)
+    public static bool Holds(object left, object right, Meter meter)
     {
-        budget.Visit(1);
+        meter.Check();
         RuntimeHelpers.EnsureSufficientExecutionStack();
         switch (left, right)
         {
             case (string one, string other):
-                budget.Scan(Math.Min(one.Length, other.Length));
                 return one == other;
             case (byte[] one, byte[] other):
-                budget.Scan(Math.Min(one.Length, other.Length));
                 return one.AsSpan().SequenceEqual(other);
             case (long or ulong or double, long or ulong or double):
                 return CompareNumbers(left, right) == 0;
             case (CelList one, CelList other):
-                return one.Count == other.Count && HaveSameItems(one, other, budget);
+                return one.Count == other.Count && HaveSameItems(one, other, meter);
             case (CelMap one, CelMap other):
                 return one.Count == other.Count
-                    && one.Keys.All(key => other.Find(key) is { } value && Holds(one.Find(key)!, value, budget));
+                    && one.Keys.All(key => other.Find(key) is { } value && Holds(one.Find(key)!, value, meter));
             case (CelOptional { Value: { } one }, CelOptional { Value: { } other }):
-                return Holds(one, other, budget);
+                return Holds(one, other, meter);
             default:
                 return (left as CelError ?? right as CelError) is { } error ? throw new CelException(error.Message) : left.Equals(right);
         }
@@ -52,10 +50,10 @@ static class Equality
     };
 
     /// <summary>Compares the items of a set by value, and those of a list of type map by their keys.</summary>
-    public static IEqualityComparer<object> Identity(string[] mapKeys, CostBudget budget)
+    public static IEqualityComparer<object> Identity(string[] mapKeys, Meter meter)
     {
         return new ItemComparer(
-            (one, other) => Parts(one).Zip(Parts(other)).All(pair => Holds(pair.First, pair.Second, budget)),
+            (one, other) => Parts(one).Zip(Parts(other)).All(pair => Holds(pair.First, pair.Second, meter)),
             item => Parts(item).Aggregate(0, (hash, part) => HashCode.Combine(hash, Hash(part))));
 
         IEnumerable<object> Parts(object item) =>
@@ -63,17 +61,16 @@ static class Equality
 
         int Hash(object part)
         {
-            budget.Scan((part as string)?.Length ?? 0);
-            budget.Visit(1);
+            meter.Check();
             return part is string or long or ulong or double ? Normalize(part).GetHashCode() : 0;
         }
     }
 
-    static bool HaveSameItems(CelList one, CelList other, CostBudget budget)
+    static bool HaveSameItems(CelList one, CelList other, Meter meter)
     {
-        if (one.MapKeys is null) return Enumerable.Range(0, one.Count).All(at => Holds(one[at], other[at], budget));
-        var items = one.Items.ToHashSet(Identity(one.MapKeys, budget));
-        return other.Items.All(item => items.TryGetValue(item, out var same) && Holds(same, item, budget));
+        if (one.MapKeys is null) return Enumerable.Range(0, one.Count).All(at => Holds(one[at], other[at], meter));
+        var items = one.Items.ToHashSet(Identity(one.MapKeys, meter));
+        return other.Items.All(item => items.TryGetValue(item, out var same) && Holds(same, item, meter));
     }
 
     /// <summary><c>EqualityComparer.Create</c> would add over 1 MB of type tables to every native node.</summary>

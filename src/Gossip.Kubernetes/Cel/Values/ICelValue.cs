@@ -1,3 +1,5 @@
+using Gossip.Kubernetes.Manifests;
+
 namespace Gossip.Kubernetes.Cel.Values;
 
 /// <summary>A value that is not a bool, long, ulong, double, string or byte array. Those stand for themselves.</summary>
@@ -19,7 +21,7 @@ sealed record CelOptional(object? Value) : ICelValue
     /// <summary>Hashing and unwrapping recurse through nested optionals.</summary>
     const int MaxDepth = 250;
 
-    readonly int depth = Value is not CelOptional inner ? 0 : inner.depth < MaxDepth ? inner.depth + 1 : throw new CostExceededException();
+    readonly int depth = Value is not CelOptional inner ? 0 : inner.depth < MaxDepth ? inner.depth + 1 : throw new LimitExceededException();
 
     public static readonly CelOptional None = new(Value: null);
 
@@ -30,6 +32,9 @@ sealed record CelOptional(object? Value) : ICelValue
 sealed record CelError(string Message)
 {
     public static readonly CelError NoOverload = new("no such overload");
+
+    /// <summary>Short, although it may quote a value of any length.</summary>
+    public string Message { get; } = Names.Shorten(Message, 1_000);
 }
 
 /// <summary>How a function fails. The evaluator turns it into a <see cref="CelError"/>.</summary>

@@ -14,18 +14,29 @@ static class JsonValues
     {
         null => CelNull.Value,
         JsonObject fields => new JsonMap(fields, schema),
-        JsonArray items => new CelList(items.Count, at => Of(items[at], schema.Element ?? CelSchema.Any)) { MapKeys = schema.MapKeys },
+        JsonArray items => OfArray(items, schema),
         _ => node.GetValueKind() switch
         {
             JsonValueKind.String => OfText(node.AsText(), schema),
-            JsonValueKind.Number => OfNumber(node.ToJsonString(), schema),
+            JsonValueKind.Number => OfNumber(node, schema),
             JsonValueKind.Null => CelNull.Value,
             var kind => kind == JsonValueKind.True,
         },
     };
 
-    static object OfNumber(string text, CelSchema schema)
+    static CelList OfArray(JsonArray items, CelSchema schema)
     {
+        object?[]? converted = null;
+        return new(items.Count, at => (converted ??= new object?[items.Count])[at] ??= Of(items[at], schema.Element ?? CelSchema.Any))
+        {
+            MapKeys = schema.MapKeys,
+        };
+    }
+
+    static object OfNumber(JsonNode node, CelSchema schema)
+    {
+        if (schema.Type != CelType.Double && node.AsInteger() is { } known) return known;
+        var text = node.ToJsonString();
         if (schema.Type == CelType.Double) return double.Parse(text, CultureInfo.InvariantCulture);
         return long.TryParse(text, CultureInfo.InvariantCulture, out var whole)
             ? whole

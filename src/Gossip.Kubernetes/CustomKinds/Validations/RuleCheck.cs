@@ -12,14 +12,19 @@ namespace Gossip.Kubernetes.CustomKinds.Validations;
 /// </summary>
 sealed class RuleCheck
 {
-    readonly CostBudget budget = new(CostBudget.PerObject);
+    /// <summary>Of all messages together. Each may quote a long rule.</summary>
+    const int MaxReported = 256 * 1024;
+
+    readonly CostBudget budget;
     readonly JsonObject root;
     readonly JsonObject? oldRoot;
     bool hasStopped;
+    int reported;
 
     /// <param name="old">Null for a create.</param>
-    public RuleCheck(SchemaRules rules, JsonObject root, JsonObject? old)
+    public RuleCheck(SchemaRules rules, JsonObject root, JsonObject? old, Meter meter)
     {
+        budget = new(CostBudget.PerObject, meter);
         this.root = root;
         oldRoot = old;
         Visit(rules, root, old, "", new(false));
@@ -66,26 +71,33 @@ sealed class RuleCheck
         foreach (var rule in rules.Rules)
         {
             var needsOldSelf = rule.IsTransition && !rule.HasOptionalOldSelf;
-            if (hasStopped || needsOldSelf && old is null) continue;
+            if (hasStopped) return;
+            if (needsOldSelf && old is null && budget.WhySpent() is null) continue;
             var before = rule.HasOptionalOldSelf ? new CelOptional(oldSelf) : oldSelf;
             // A stored definition can have a rule that does not compile. It fails, so that no value passes unchecked.
             var result = rule.Program.Error is null ? rule.Program.Evaluate(Variables, budget) : false;
             if (result is true) continue;
-            if (budget.IsSpent)
+            if (budget.WhySpent() is { } why)
             {
-                (ChangesOnlyMetadata ? Warnings : Errors).Add(rule.Invalid(path, CostBudget.SpentMessage));
+                (ChangesOnlyMetadata ? Warnings : Errors).Add(rule.Stopped(path, why));
                 hasStopped = true;
                 return;
             }
             var isRatcheted = (value == root ? ReadsNoChange(rule, rules.Schema) : isUnchanged.Value)
                 // A transition rule may demand a change, but never of a write that releases the object.
                 && (!rule.IsTransition || result is CelError || RemovesFinalizer);
-            if (!isRatcheted) Errors.Add(rule.Explain(result, path, Variables, budget));
-            else if (Warnings.Count < StructuralSchema.MaxFindings) Warnings.Add(rule.Explain(result, path, Variables, budget));
-            hasStopped = Errors.Count == StructuralSchema.MaxFindings || !isRatcheted && CelProgram.TooCostly.Equals(result);
+            if (!isRatcheted || Warnings.Count < Findings.Max) Add(rule.Explain(result, path, Variables, budget), isRatcheted);
+            if (!isRatcheted && CelProgram.TooCostly.Equals(result)) hasStopped = true;
 
             object? Variables(string name) => name switch { "self" => self, "oldSelf" => before, _ => null };
         }
+    }
+
+    void Add(FieldError failure, bool isRatcheted)
+    {
+        (isRatcheted ? Warnings : Errors).Add(failure);
+        if (!isRatcheted) reported += failure.Field.Length + failure.Message.Length;
+        hasStopped = Errors.Count == StructuralSchema.MaxFindings || reported > MaxReported;
     }
 
     /// <summary>Every write changes the root, so a rule there is judged by the top-level fields that it reads.</summary>

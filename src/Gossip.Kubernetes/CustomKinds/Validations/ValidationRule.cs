@@ -66,7 +66,11 @@ sealed class ValidationRule
         };
     }
 
-    public FieldError Invalid(string path, string detail) =>
+    /// <summary>The error for the rule at which a limit of the whole write was reached.</summary>
+    public FieldError Stopped(string path, string why) =>
+        Invalid(path, why == CostBudget.SpentMessage ? why : $"{why}. Stopped at rule: {Title}");
+
+    FieldError Invalid(string path, string detail) =>
         FieldError.Invalid(OrRoot(path), type, Names.Shorten(detail, 2 * Findings.MaxLength));
 
     /// <summary>As errors spell it, such as <c>labels[a.b]</c>; null if the schema has no such field.</summary>

@@ -26,35 +26,29 @@ public sealed class CelProgramTests
     [InlineData("!text.matches('^(a+)+b$')")] // backtracking would never end
     [InlineData("[duration('1s')].filter(d, false).sum() < duration('1s')")]
     [InlineData("items.all(n, n >= 0) && items.sum() == 1999000")]
+    [InlineData("dyn({'a': 1}).orValue({}).a == 1 && dyn('a').or(optional.of('b')) == dyn('a')")]
+    [InlineData("[items.filter(n, n < 520)].all(keys, keys.all(a, keys.exists_one(b, a == b)))")]
+    [InlineData("items.all(a, size(text) > 0 && text != 'b' && dyn(text) == text)")]
+    [InlineData("'a😀'.replace('', '-') == '-a-😀-' && 'aaa'.replace('a', 'b', 2) == 'bba' && 'a😀b'.split('', 2) == ['a', '😀b']")]
+    [InlineData("(text + 'b').indexOf(text.substring(500) + 'b') == 500 && ('b' + text).lastIndexOf('b' + text.substring(500)) == 0")]
     public void It_is_true(string source) => Assert.Equal(true, Evaluate(source));
 
     [Theory]
     [InlineData("items.all(a, items.all(b, a + b >= 0))")]
     [InlineData("items.all(a, sets.contains(items, items))")]
     [InlineData("items.map(a, text + text)")]
-    [InlineData("items.map(a, items + items + items + items)")]
-    [InlineData("text.replace('a', text)")]
-    [InlineData("items.map(a, text).join()")]
-    [InlineData("'%s'.format([items.map(a, text)])")]
-    [InlineData("text.matches('(a?){1000}b')")]
-    [InlineData("items.all(a, items.exists(b, int('x') == b))")]
+    [InlineData("items.all(a, text.matches('^a'))")]
+    [InlineData("items.all(a, !items.exists(b, a + b < 0))")]
     public void It_is_stopped_by_its_cost(string source) => Assert.Equal(CelProgram.TooCostly, Evaluate(source));
 
     [Fact]
     public void Optionals_cannot_be_nested_without_end()
     {
         object nested = 1L;
-        Assert.Throws<CostExceededException>(() =>
+        Assert.Throws<LimitExceededException>(() =>
         {
             for (var depth = 0; depth < 1_000; depth++) nested = new CelOptional(nested);
         });
-    }
-
-    [Fact]
-    public void Comparing_a_value_that_doubles_at_each_step_is_stopped()
-    {
-        var doubled = "[1]" + string.Concat(Enumerable.Repeat(".map(x, [x, x])", 60));
-        Assert.Equal(CelProgram.TooCostly, Evaluate($"{doubled} == {doubled}"));
     }
 
     [Theory]
@@ -100,7 +94,10 @@ public sealed class CelProgramTests
         Assert.InRange(results.Count(result => result is CelError), 1, 3_999);
     }
 
+    internal static CostBudget NewBudget() =>
+        new(CostBudget.PerObject, new Meter(TimeSpan.FromHours(1), Meter.MaxBytes, CancellationToken.None));
+
     static CelProgram Compile(string source) => new(source, Variables.ToDictionary(one => one.Key, _ => CelType.Dyn));
 
-    static object Evaluate(string source) => Compile(source).Evaluate(Variables.GetValueOrDefault, new CostBudget(CostBudget.PerObject));
+    static object Evaluate(string source) => Compile(source).Evaluate(Variables.GetValueOrDefault, NewBudget());
 }

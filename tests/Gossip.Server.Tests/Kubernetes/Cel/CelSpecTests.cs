@@ -34,7 +34,7 @@ public sealed class CelSpecTests
     static object Evaluate(TextProto test)
     {
         var variables = test.All("bindings").ToDictionary(one => one["key"]!.Text, one => ValueOf(one["value"]!["value"]!));
-        var budget = new CostBudget(CostBudget.PerObject);
+        var budget = CelProgramTests.NewBudget();
         var source = test["expr"]!.Text;
         return test["disable_check"] is null
             ? new CelProgram(source, variables.ToDictionary(one => one.Key, _ => CelType.Dyn)).Evaluate(variables.GetValueOrDefault, budget)

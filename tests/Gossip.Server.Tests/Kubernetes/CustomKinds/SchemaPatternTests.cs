@@ -1,0 +1,64 @@
+using Gossip.Kubernetes.Tests.Cel;
+
+namespace Gossip.Kubernetes.Tests.CustomKinds;
+
+/// <summary>A schema's <c>pattern</c> has Go's syntax and meaning.</summary>
+public sealed class SchemaPatternTests : ExpressionTest
+{
+    const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", Things = "/apis/example.com/v1/things";
+
+    [Theory]
+    [InlineData(@"^[^\pZ\pC\pS]+$", "reader", "two words")]
+    [InlineData(@"^\Qa.b\E$", "a.b", "axb")]
+    [InlineData(@"^\w+$", "size", "größe")]
+    [InlineData("^https://.*$", "https://a.example", @"https://a.example\n")]
+    [InlineData(@"^[\x{41}-\x{5A}[:^ascii:]]+$", "AÄ", "a")]
+    [InlineData(@"^[\p{Han}\p{Greek}]+\P{Latin}$", "名前α1", "名前αa")]
+    public async Task A_value_must_match(string pattern, string good, string bad)
+    {
+        await CreateAsync(Definitions, Definition(pattern));
+
+        await CreateAsync(Things, Thing(good));
+        await FailsAsync(422, "does not match", PostAsync($"{Things}?dryRun=All", Thing(bad)));
+    }
+
+    [Fact]
+    public async Task A_pattern_that_Go_lacks_is_rejected_and_a_stored_one_passes_no_new_value()
+    {
+        var definition = Definition("^(?!admin)");
+
+        await FailsAsync(422, "properties[text].pattern", PostAsync(Definitions, definition));
+        await StoreAsync(Definitions, definition);
+        await FailsAsync(422, "correct the pattern in the CustomResourceDefinition", PostAsync(Things, Thing("b")));
+        await StoreAsync(Things, Thing("b"));
+        await OkAsync(PatchAsync($"{Things}/a", "{metadata: {labels: {a: b}}}"));
+        await FailsAsync(422, "correct the pattern", PatchAsync($"{Things}/a", "{text: c}"));
+    }
+
+    [Fact]
+    public async Task A_pattern_that_needs_too_much_memory_rejects_the_write()
+    {
+        await CreateAsync(Definitions, Definition($"({new string('a', 2_900)}){{1000}}"));
+
+        await FailsAsync(422, "cannot be checked against its schema", PostAsync(Things, Thing("b")));
+    }
+
+    static string Thing(string text) => $"{{metadata: {{name: a}}, text: \"{text}\"}}";
+
+    static string Definition(string pattern) => $$"""
+        metadata: {name: things.example.com}
+        spec:
+          group: example.com
+          scope: Cluster
+          names: {kind: Thing, plural: things}
+          versions:
+          - name: v1
+            served: true
+            storage: true
+            schema:
+              openAPIV3Schema:
+                type: object
+                properties:
+                  text: {type: string, pattern: '{{pattern}}'}
+        """;
+}
