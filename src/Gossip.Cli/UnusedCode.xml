@@ -22,17 +22,26 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerStatus> Create_ContainerStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CredentialSpec> Create_CredentialSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DNSConfig> Create_DNSConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DiscreteGenericResource> Create_DiscreteGenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Endpoint> Create_Endpoint(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EndpointResource> Create_EndpointResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EndpointSpec> Create_EndpointSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EndpointVirtualIP> Create_EndpointVirtualIP(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EngineDescription> Create_EngineDescription(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.FileSystemChangeKind> Create_FileSystemChangeKind(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.GenericResource> Create_GenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.GlobalJob> Create_GlobalJob(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.GlobalService> Create_GlobalService(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.EndpointResource>> Create_IDictionaryStringEndpointResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.ServiceInfo>> Create_IDictionaryStringServiceInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.SubnetStatus>> Create_IDictionaryStringSubnetStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.EndpointVirtualIP>> Create_IListEndpointVirtualIP(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.GenericResource>> Create_IListGenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkAttachment>> Create_IListNetworkAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkAttachmentConfig>> Create_IListNetworkAttachmentConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkTask>> Create_IListNetworkTask(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NodeCSIInfo>> Create_IListNodeCSIInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PeerInfo>> Create_IListPeerInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PlacementPreference>> Create_IListPlacementPreference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PluginDescription>> Create_IListPluginDescription(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PluginDevice>> Create_IListPluginDevice(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -47,16 +56,21 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.SwarmPlatform>> Create_IListSwarmPlatform(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.VolumeAttachment>> Create_IListVolumeAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.IPAMOptions> Create_IPAMOptions(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.IPAMStatus> Create_IPAMStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageHistoryResponse> Create_ImageHistoryResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageHistoryResponse[]> Create_ImageHistoryResponseArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageSearchResponse> Create_ImageSearchResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageSearchResponse[]> Create_ImageSearchResponseArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.JobStatus> Create_JobStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ManagerStatus> Create_ManagerStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NamedGenericResource> Create_NamedGenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAttachment> Create_NetworkAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAttachmentConfig> Create_NetworkAttachmentConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAttachmentSpec> Create_NetworkAttachmentSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkResponse> Create_NetworkResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkResponse[]> Create_NetworkResponseArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkSpec> Create_NetworkSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkTask> Create_NetworkTask(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeCSIInfo> Create_NodeCSIInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeDescription> Create_NodeDescription(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeListResponse> Create_NodeListResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -64,6 +78,7 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeStatus> Create_NodeStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeUpdateParameters> Create_NodeUpdateParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Nullable`1&lt;Docker.DotNet.Models.TaskState>> Create_NullableTaskState(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PeerInfo> Create_PeerInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Placement> Create_Placement(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PlacementPreference> Create_PlacementPreference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Plugin> Create_Plugin(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -95,14 +110,18 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Secret[]> Create_SecretArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SecretReference> Create_SecretReference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SecretReferenceFileTarget> Create_SecretReferenceFileTarget(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceInfo> Create_ServiceInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceMode> Create_ServiceMode(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceSpec> Create_ServiceSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceStatus> Create_ServiceStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SpreadOver> Create_SpreadOver(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Status> Create_Status(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SubnetStatus> Create_SubnetStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfig> Create_SwarmConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfig[]> Create_SwarmConfigArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfigReference> Create_SwarmConfigReference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfigSpec> Create_SwarmConfigSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmDriver> Create_SwarmDriver(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmIPAMConfig> Create_SwarmIPAMConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmLimit> Create_SwarmLimit(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmNetwork> Create_SwarmNetwork(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -114,6 +133,7 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmService> Create_SwarmService(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmService[]> Create_SwarmServiceArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmUpdateConfig> Create_SwarmUpdateConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TLSInfo> Create_TLSInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskResponse> Create_TaskResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskResponse[]> Create_TaskResponseArray(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskSpec> Create_TaskSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -121,17 +141,25 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskStatus> Create_TaskStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Topology> Create_Topology(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.UpdateStatus> Create_UpdateStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Version> Create_Version(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.VolumeAttachment> Create_VolumeAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />
     </type>
     <type fullname="Docker.DotNet.Models.DockerModelsJsonSerializerContext">
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Annotations> Create_Annotations(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.AppArmorOpts> Create_AppArmorOpts(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.AuthResponse> Create_AuthResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.BlkioStatEntry> Create_BlkioStatEntry(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.BlkioStats> Create_BlkioStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.BuildDiskUsage> Create_BuildDiskUsage(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CAConfig> Create_CAConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CPUStats> Create_CPUStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CPUUsage> Create_CPUUsage(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CacheRecord> Create_CacheRecord(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CapacityRange> Create_CapacityRange(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ClusterInfo> Create_ClusterInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ClusterVolume> Create_ClusterVolume(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ClusterVolumeSpec> Create_ClusterVolumeSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Commit> Create_Commit(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CommitContainerChangesParameters> Create_CommitContainerChangesParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CommitContainerChangesResponse> Create_CommitContainerChangesResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ConfigReferenceFileTarget> Create_ConfigReferenceFileTarget(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -140,28 +168,53 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerFileSystemChangeResponse> Create_ContainerFileSystemChangeResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerProcessesResponse> Create_ContainerProcessesResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerSpec> Create_ContainerSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerStatsResponse> Create_ContainerStatsResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerStatus> Create_ContainerStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerUpdateParameters> Create_ContainerUpdateParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerUpdateResponse> Create_ContainerUpdateResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerWaitResponse> Create_ContainerWaitResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerdInfo> Create_ContainerdInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainerdNamespaces> Create_ContainerdNamespaces(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ContainersPruneResponse> Create_ContainersPruneResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.CredentialSpec> Create_CredentialSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DNSConfig> Create_DNSConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DeviceInfo> Create_DeviceInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DiscreteGenericResource> Create_DiscreteGenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DispatcherConfig> Create_DispatcherConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DistributionInspectResponse> Create_DistributionInspectResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.DockerOCIImageConfigExt> Create_DockerOCIImageConfigExt(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EncryptionConfig> Create_EncryptionConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Endpoint> Create_Endpoint(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EndpointResource> Create_EndpointResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EndpointSpec> Create_EndpointSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EndpointVirtualIP> Create_EndpointVirtualIP(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.EngineDescription> Create_EngineDescription(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ExternalCA> Create_ExternalCA(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.FileSystemChangeKind> Create_FileSystemChangeKind(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.FirewallInfo> Create_FirewallInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.GenericResource> Create_GenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.GlobalJob> Create_GlobalJob(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.GlobalService> Create_GlobalService(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.EndpointResource>> Create_IDictionaryStringEndpointResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.IndexInfo>> Create_IDictionaryStringIndexInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.NetworkStats>> Create_IDictionaryStringNetworkStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.RuntimeWithStatus>> Create_IDictionaryStringRuntimeWithStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.ServiceInfo>> Create_IDictionaryStringServiceInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IDictionary`2&lt;System.String,Docker.DotNet.Models.SubnetStatus>> Create_IDictionaryStringSubnetStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.BlkioStatEntry>> Create_IListBlkioStatEntry(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.CacheRecord>> Create_IListCacheRecord(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.DeviceInfo>> Create_IListDeviceInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.EndpointVirtualIP>> Create_IListEndpointVirtualIP(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.ExternalCA>> Create_IListExternalCA(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.GenericResource>> Create_IListGenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.ImageDeleteResponse>> Create_IListImageDeleteResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkAddressPool>> Create_IListNetworkAddressPool(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkAttachment>> Create_IListNetworkAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkAttachmentConfig>> Create_IListNetworkAttachmentConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NetworkTask>> Create_IListNetworkTask(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.NodeCSIInfo>> Create_IListNodeCSIInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.Peer>> Create_IListPeer(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PeerInfo>> Create_IListPeerInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PlacementPreference>> Create_IListPlacementPreference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PluginDescription>> Create_IListPluginDescription(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.PluginDevice>> Create_IListPluginDevice(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -181,6 +234,7 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.VolumeSecret>> Create_IListVolumeSecret(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Collections.Generic.IList`1&lt;Docker.DotNet.Models.VolumeTopology>> Create_IListVolumeTopology(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.IPAMOptions> Create_IPAMOptions(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.IPAMStatus> Create_IPAMStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageBuildParameters> Create_ImageBuildParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageBuildResult> Create_ImageBuildResult(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageConfig> Create_ImageConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -190,15 +244,24 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImagePushParameters> Create_ImagePushParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImageSearchResponse> Create_ImageSearchResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ImagesPruneResponse> Create_ImagesPruneResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.IndexInfo> Create_IndexInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Info> Create_Info(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.JobStatus> Create_JobStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.JoinTokens> Create_JoinTokens(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ManagerStatus> Create_ManagerStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.MemoryStats> Create_MemoryStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Meta> Create_Meta(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NRIInfo> Create_NRIInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NamedGenericResource> Create_NamedGenericResource(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Network> Create_Network(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAddressPool> Create_NetworkAddressPool(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAttachment> Create_NetworkAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAttachmentConfig> Create_NetworkAttachmentConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkAttachmentSpec> Create_NetworkAttachmentSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkResponse> Create_NetworkResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkSpec> Create_NetworkSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkStats> Create_NetworkStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworkTask> Create_NetworkTask(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NetworksPruneResponse> Create_NetworksPruneResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeCSIInfo> Create_NodeCSIInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeDescription> Create_NodeDescription(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -206,6 +269,10 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeStatus> Create_NodeStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.NodeUpdateParameters> Create_NodeUpdateParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;System.Nullable`1&lt;Docker.DotNet.Models.TaskState>> Create_NullableTaskState(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.OrchestrationConfig> Create_OrchestrationConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Peer> Create_Peer(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PeerInfo> Create_PeerInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PidsStats> Create_PidsStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Placement> Create_Placement(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PlacementPreference> Create_PlacementPreference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Plugin> Create_Plugin(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -226,35 +293,45 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PluginSettings> Create_PluginSettings(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PluginUpgradeParameters> Create_PluginUpgradeParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PluginUser> Create_PluginUser(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PluginsInfo> Create_PluginsInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PortConfig> Create_PortConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PortStatus> Create_PortStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Privileges> Create_Privileges(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.PublishStatus> Create_PublishStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.RaftConfig> Create_RaftConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ReplicatedJob> Create_ReplicatedJob(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ReplicatedService> Create_ReplicatedService(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ResourceRequirements> Create_ResourceRequirements(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Resources> Create_Resources(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Runtime> Create_Runtime(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.RuntimePrivilege> Create_RuntimePrivilege(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.RuntimeWithStatus> Create_RuntimeWithStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SELinuxContext> Create_SELinuxContext(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SeccompOpts> Create_SeccompOpts(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Secret> Create_Secret(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SecretCreateResponse> Create_SecretCreateResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SecretReference> Create_SecretReference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SecretReferenceFileTarget> Create_SecretReferenceFileTarget(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceConfig> Create_ServiceConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceCreateParameters> Create_ServiceCreateParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceCreateResponse> Create_ServiceCreateResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceInfo> Create_ServiceInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceMode> Create_ServiceMode(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceSpec> Create_ServiceSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceStatus> Create_ServiceStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceUpdateParameters> Create_ServiceUpdateParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ServiceUpdateResponse> Create_ServiceUpdateResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Spec> Create_Spec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SpreadOver> Create_SpreadOver(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Status> Create_Status(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.StorageStats> Create_StorageStats(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SubnetStatus> Create_SubnetStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfig> Create_SwarmConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfigReference> Create_SwarmConfigReference(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmConfigSpec> Create_SwarmConfigSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmCreateConfigParameters> Create_SwarmCreateConfigParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmCreateConfigResponse> Create_SwarmCreateConfigResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmDriver> Create_SwarmDriver(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmIPAMConfig> Create_SwarmIPAMConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmInitParameters> Create_SwarmInitParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmInspectResponse> Create_SwarmInspectResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -273,10 +350,14 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmUpdateConfigParameters> Create_SwarmUpdateConfigParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SwarmUpdateParameters> Create_SwarmUpdateParameters(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SystemDataUsageInfoResponse> Create_SystemDataUsageInfoResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.SystemInfoResponse> Create_SystemInfoResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TLSInfo> Create_TLSInfo(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskDefaults> Create_TaskDefaults(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskResponse> Create_TaskResponse(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskSpec> Create_TaskSpec(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskState> Create_TaskState(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TaskStatus> Create_TaskStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.ThrottlingData> Create_ThrottlingData(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Topology> Create_Topology(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TopologyRequirement> Create_TopologyRequirement(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.TypeBlock> Create_TypeBlock(System.Text.Json.JsonSerializerOptions)" body="remove" />
@@ -284,6 +365,7 @@
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.UpdateConfig> Create_UpdateConfig(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.UpdateStatus> Create_UpdateStatus(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.UsageData> Create_UsageData(System.Text.Json.JsonSerializerOptions)" body="remove" />
+      <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Version> Create_Version(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.Volume> Create_Volume(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.VolumeAccessMode> Create_VolumeAccessMode(System.Text.Json.JsonSerializerOptions)" body="remove" />
       <method signature="System.Text.Json.Serialization.Metadata.JsonTypeInfo`1&lt;Docker.DotNet.Models.VolumeAttachment> Create_VolumeAttachment(System.Text.Json.JsonSerializerOptions)" body="remove" />

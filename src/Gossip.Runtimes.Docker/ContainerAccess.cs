@@ -66,10 +66,10 @@ sealed class ContainerAccess(Engine engine)
     }
 
     /// <summary>Podman reports no details, and its total means something else in each release. Its cgroup tells, if it is here.</summary>
-    public async Task<MemoryStat> MemoryOfAsync(DockerContainer container, ContainerStatsResponse? stats, CancellationToken cancel)
+    public async Task<MemoryStat> MemoryOfAsync(DockerContainer container, EngineJson stats, CancellationToken cancel)
     {
-        if (stats?.MemoryStats?.Stats is { Count: > 0 } parts)
-            return new MemoryStat(name => parts.TryGetValue(name, out var bytes) ? (long)bytes : null);
+        var parts = stats["memory_stats"]["stats"];
+        if (parts.Keys.Length > 0) return new MemoryStat(name => parts[name].Number);
         container.Cgroup ??= LocalCgroup.Find(container.Id, (await engine.InspectAsync(container.Id, cancel).ConfigureAwait(false)).Pid);
         return container.Cgroup.ReadMemory();
     }
@@ -86,24 +86,19 @@ sealed class ContainerAccess(Engine engine)
         return group.MeasureShm();
     }
 
-    public async Task<ContainerStatsResponse?> StatsAsync(string id, CancellationToken cancel)
-    {
-        var last = new Last();
-        await engine.AskAsync(async token =>
-        {
-            var once = new ContainerStatsParameters { Stream = false, OneShot = true };
-            await engine.Client.Containers.GetContainerStatsAsync(id, once, last, token).ConfigureAwait(false);
-            return true;
-        }, cancel).ConfigureAwait(false);
-        return last.Stats;
-    }
+    public Task<EngineJson> StatsAsync(string id, CancellationToken cancel) =>
+        engine.ReadAsync($"containers/{id}/stats?stream=false&one-shot=true", cancel);
 
-    public static ContainerUsage UsageOf(string name, ContainerStatsResponse? stats, MemoryStat memory) => new(
-        name, TimeSpan.FromTicks((long)((stats?.CPUStats?.CPUUsage?.TotalUsage ?? 0) / 100)),
-        new Bytes(memory.Unreclaimable ?? WorkingSetOf(stats, memory)), (int)(stats?.PidsStats?.Current ?? 0));
+    public static ContainerUsage UsageOf(string name, EngineJson stats, MemoryStat memory) => new(
+        name, CpuTimeOf(stats), new Bytes(memory.Unreclaimable ?? WorkingSetOf(stats, memory)),
+        (int)(stats["pids_stats"]["current"].Number ?? 0));
 
-    public static long WorkingSetOf(ContainerStatsResponse? stats, MemoryStat memory) =>
-        Math.Max(0, (long)(stats?.MemoryStats?.Usage ?? 0) - (memory.InactiveFiles ?? 0));
+    public static TimeSpan CpuTimeOf(EngineJson stats) => Nanoseconds(stats["cpu_stats"]["cpu_usage"]["total_usage"]);
+
+    public static TimeSpan Nanoseconds(EngineJson time) => TimeSpan.FromTicks((time.Number ?? 0) / TimeSpan.NanosecondsPerTick);
+
+    public static long WorkingSetOf(EngineJson stats, MemoryStat memory) =>
+        Math.Max(0, (stats["memory_stats"]["usage"].Number ?? 0) - (memory.InactiveFiles ?? 0));
 
     public async Task CopyOutAsync(string id, string path, Stream tar, CancellationToken cancel)
     {
@@ -188,11 +183,5 @@ sealed class ContainerAccess(Engine engine)
         {
             throw translated;
         }
-    }
-
-    sealed class Last : IProgress<ContainerStatsResponse>
-    {
-        public ContainerStatsResponse? Stats { get; private set; }
-        public void Report(ContainerStatsResponse value) => Stats = value;
     }
 }

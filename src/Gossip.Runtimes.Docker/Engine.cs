@@ -4,8 +4,6 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet;
-using Docker.DotNet.LegacyHttp;
-using Docker.DotNet.Unix;
 using Docker.DotNet.Models;
 using Message = Docker.DotNet.Models.Message;
 
@@ -37,6 +35,7 @@ sealed class Engine : IDisposable
     static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(30);
 
     readonly Uri endpoint;
+    readonly EngineTransport transport;
     readonly DockerClient unversioned;
     readonly ConcurrentDictionary<System.Version, DockerClient> clients = new(); // earlier ones may still have open streams
     volatile DockerClient client;
@@ -52,7 +51,8 @@ sealed class Engine : IDisposable
     {
         this.endpoint = endpoint;
         assumed = isPodman ? new EngineVersion(IsPodman: true, "", "", new System.Version(1, 41)) : null;
-        client = unversioned = Builder().Build();
+        client = unversioned = EngineTransport.Builder(endpoint).Build();
+        transport = new(endpoint);
     }
 
     /// <summary>Use it inside <see cref="AskAsync"/>, which negotiates the API version first.</summary>
@@ -63,8 +63,10 @@ sealed class Engine : IDisposable
     public async Task<string> ArchitectureAsync(CancellationToken cancel) =>
         (await AskAsync(token => client.System.GetVersionAsync(token), cancel).ConfigureAwait(false)).Arch ?? "";
 
-    public Task<SystemInfoResponse> InfoAsync(CancellationToken cancel) =>
-        AskAsync(token => client.System.GetSystemInfoAsync(token), cancel);
+    public Task<EngineJson> InfoAsync(CancellationToken cancel) => ReadAsync("info", cancel);
+
+    public Task<EngineJson> ReadAsync(string path, CancellationToken cancel) =>
+        AskAsync(token => transport.ReadAsync($"v{client.Options.ApiVersion}/{path}", token), cancel);
 
     /// <summary>Completes when the engine closes the stream.</summary>
     /// <param name="since">Unix time in seconds.</param>
@@ -244,22 +246,8 @@ sealed class Engine : IDisposable
     {
         if (version is { } known) return known;
         var agreed = assumed ?? EngineVersion.Negotiate(await unversioned.System.GetVersionAsync(cancel).ConfigureAwait(false));
-        client = clients.GetOrAdd(agreed.Api, api => Builder().WithApiVersion(api).Build());
+        client = clients.GetOrAdd(agreed.Api, api => EngineTransport.Builder(endpoint).WithApiVersion(api).Build());
         return version = agreed;
-    }
-
-    DockerClientBuilder Builder()
-    {
-        var builder = new DockerClientBuilder().WithEndpoint(endpoint).WithTimeout(Timeout.InfiniteTimeSpan);
-        // The library's handler would apply HTTP_PROXY to loopback, and even to a Unix socket.
-        return endpoint.Scheme switch
-        {
-            "unix" => builder.WithTransportOptions(
-                new UnixSocketTransportOptions { ConfigureHandler = handler => handler.UseProxy = false }),
-            "tcp" or "http" or "https" => builder.WithTransportOptions(
-                new LegacyHttpTransportOptions { ConfigureHandler = handler => handler.Proxy = EnvironmentProxy.Read() }),
-            _ => builder,
-        };
     }
 
     /// <summary>Nobody answers: every call under way ends with that.</summary>
@@ -273,6 +261,7 @@ sealed class Engine : IDisposable
     {
         life.Cancel();
         foreach (var one in clients.Values.Append(unversioned)) one.Dispose();
+        transport.Dispose();
         life.Dispose();
     }
 

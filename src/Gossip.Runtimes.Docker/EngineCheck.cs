@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Docker.DotNet.Models;
 
 namespace Gossip.Runtimes.Docker;
 
@@ -32,24 +31,24 @@ static class EngineCheck
         }
     }
 
-    static IEnumerable<EngineProblem> ProblemsOf(EngineVersion version, SystemInfoResponse info)
+    static IEnumerable<EngineProblem> ProblemsOf(EngineVersion version, EngineJson info)
     {
-        if (info.OSType is { Length: > 0 } and not "linux")
-            yield return new EngineProblem(true, $"the engine runs {info.OSType} containers", "Switch it to Linux containers.");
+        if (info["OSType"].Text is not ("" or "linux") and var system)
+            yield return new EngineProblem(true, $"the engine runs {system} containers", "Switch it to Linux containers.");
         if (version.Architecture is not ("amd64" or "x86_64" or "arm64" or "aarch64"))
             yield return new EngineProblem(true, $"the architecture {version.Architecture} is not supported", "Use amd64 or arm64.");
-        if (info.SecurityOptions?.Contains("name=rootless") is true)
+        if (info["SecurityOptions"].Has("name=rootless"))
             yield return new EngineProblem(
                 false, "the engine is rootless, so its pods cannot be reached at their addresses", "Use an engine that runs as root.");
         if (version.IsPodman) yield break; // it fills in the remaining fields from cgroup v1 only, or not at all
-        if (!info.MemoryLimit)
+        if (!info["MemoryLimit"].IsTrue)
             yield return new EngineProblem(
                 false, "the engine cannot enforce memory limits", "Add cgroup_enable=memory to the kernel command line and reboot.");
-        if (!info.CPUCfsQuota)
+        if (!info["CpuCfsQuota"].IsTrue)
             yield return new EngineProblem(false, "the engine cannot enforce CPU limits", "Use a kernel with CONFIG_CFS_BANDWIDTH.");
-        if (!info.PidsLimit)
+        if (!info["PidsLimit"].IsTrue)
             yield return new EngineProblem(false, "the engine cannot limit processes", "Use a kernel with CONFIG_CGROUP_PIDS.");
-        if (!info.LiveRestoreEnabled)
+        if (!info["LiveRestoreEnabled"].IsTrue)
             yield return new EngineProblem(
                 false, "restarting Docker stops all its containers",
                 "Set \"live-restore\": true in /etc/docker/daemon.json, then run systemctl reload docker.");

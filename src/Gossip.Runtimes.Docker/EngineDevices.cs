@@ -38,7 +38,7 @@ static class EngineDevices
     static async Task<bool> HasCdiAsync(Engine engine, CancellationToken cancel)
     {
         if (!(await engine.VersionAsync(cancel).ConfigureAwait(false)).IsPodman)
-            return (await engine.InfoAsync(cancel).ConfigureAwait(false)).CDISpecDirs is { Count: > 0 };
+            return (await engine.InfoAsync(cancel).ConfigureAwait(false))["CDISpecDirs"].Items.Length > 0;
         var podman = await engine.AskAsync(token => engine.Client.System.GetVersionAsync(token), cancel).ConfigureAwait(false);
         return System.Version.TryParse(podman.Version?.Split('-')[0], out var release) && release >= new System.Version(5, 4);
     }

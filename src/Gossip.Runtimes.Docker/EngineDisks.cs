@@ -1,4 +1,3 @@
-using Docker.DotNet.Models;
 using Gossip.Core.Ports;
 using Gossip.Runtimes.Pods;
 
@@ -45,17 +44,18 @@ sealed class EngineDisks(DockerRuntimeOptions options, string root, Engine engin
         if (ReferenceEquals(version, locatedFor)) return version;
         var info = await engine.InfoAsync(cancel).ConfigureAwait(false);
         var directories = await FindImagesAsync(info, cancel).ConfigureAwait(false);
-        ofImages = directories.Length > 0 ? directories : [info.DockerRootDir];
-        ofEngine = [info.DockerRootDir, .. directories];
+        var data = info["DockerRootDir"].Text;
+        ofImages = directories.Length > 0 ? directories : [data];
+        ofEngine = [data, .. directories];
         return version;
     }
 
     /// <returns>Empty if the images are in the engine's data directory, as they also are with a containerd that Docker starts.</returns>
-    static async Task<string[]> FindImagesAsync(SystemInfoResponse info, CancellationToken cancel)
+    static async Task<string[]> FindImagesAsync(EngineJson info, CancellationToken cancel)
     {
-        if (info.DriverStatus?.Any(row => row is ["driver-type", "io.containerd.snapshotter.v1"]) is not true) return [];
-        var socket = info.Containerd?.Address is { Length: > 0 } address ? address : SystemSocket;
-        var found = await Containerd.FindDirectoriesAsync(socket, info.Driver, cancel).ConfigureAwait(false);
+        if (!Array.Exists(info["DriverStatus"].Items, row => row.Has("io.containerd.snapshotter.v1"))) return [];
+        var socket = info["Containerd"]["Address"].Text is { Length: > 0 } address ? address : SystemSocket;
+        var found = await Containerd.FindDirectoriesAsync(socket, info["Driver"].Text, cancel).ConfigureAwait(false);
         var isSystemWide = socket is SystemSocket or $"/var{SystemSocket}" && Directory.Exists(SystemRoot);
         return found.Length == 0 && isSystemWide ? [SystemRoot] : found;
     }

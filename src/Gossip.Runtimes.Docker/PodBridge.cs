@@ -23,14 +23,13 @@ sealed class PodBridge(Ipv4Range subnet)
     public static PodBridge Of(Ipv4Range range, string engine) =>
         new(new Ipv4Range(range[range.Size / 4 * (engine == RuntimeNames.Podman ? 3 : 2)], range.Bits + 2));
 
-    public static bool AcceptsRoutedPackets(NetworkResponse network) =>
-        network.Options?.TryGetValue(GatewayMode, out var mode) is true && mode == Unprotected;
+    public static bool AcceptsRoutedPackets(EngineJson network) => network["Options"][GatewayMode].Text == Unprotected;
 
-    public async Task<NetworkResponse?> FindAsync(Engine engine, CancellationToken cancel)
+    public async Task<EngineJson?> FindAsync(Engine engine, CancellationToken cancel)
     {
         try
         {
-            return await engine.AskAsync(token => engine.Client.Networks.InspectNetworkAsync(Name, token), cancel).ConfigureAwait(false);
+            return await engine.ReadAsync($"networks/{Name}", cancel).ConfigureAwait(false);
         }
         catch (EngineFault absent) when (absent.IsNotFound)
         {

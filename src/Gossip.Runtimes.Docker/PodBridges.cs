@@ -76,16 +76,17 @@ sealed class PodBridges(string engineName, Engine engine, ConcurrentDictionary<P
         if (network is null && await bridge.CreateAsync(engine, version, cancel).ConfigureAwait(false) is { Length: > 0 } warning)
             reports.Note(NoteLevel.Warning, "EngineWarning", bridge.Name, warning);
         if (!version.FiltersRoutedPackets) return;
-        foreach (var pod in running.Where(pod => network?.Containers?.ContainsKey(pod.Pause) is not true))
+        var attached = network?["Containers"].Keys ?? [];
+        foreach (var pod in running.Where(pod => !attached.Contains(pod.Pause)))
             await AttachAsync(bridge, pod, version, cancel).ConfigureAwait(false);
     }
 
     /// <summary>A network's gateway mode cannot be changed, but its containers can be detached while it is created again.</summary>
     /// <returns>The network as it is now: null if it was removed.</returns>
-    async Task<NetworkResponse?> RemoveOutdatedAsync(
-        PodBridge bridge, NetworkResponse network, List<DockerPod> running, CancellationToken cancel)
+    async Task<EngineJson?> RemoveOutdatedAsync(
+        PodBridge bridge, EngineJson network, List<DockerPod> running, CancellationToken cancel)
     {
-        var attached = network.Containers?.Keys ?? [];
+        var attached = network["Containers"].Keys;
         var others = attached.Except(running.Select(pod => pod.Pause), StringComparer.Ordinal).ToList();
         if (others.Count > 0)
         {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Docker.DotNet.Models;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
@@ -29,14 +28,16 @@ sealed class PodStatisticsReader(ConcurrentDictionary<PodRun, DockerPod> pods, C
         var pause = pod.Launch.Template.HostNetwork || pod.Pause.Length == 0
             ? null
             : await TryReadAsync(pod.Pause, cancel).ConfigureAwait(false);
+        var networks = pause?["networks"];
         return new PodStatistics(
-            pod.Launch, containers.DrainToImmutable(), [.. pause?.Networks?.Select(one => Of(one.Key, one.Value)) ?? []],
+            pod.Launch, containers.DrainToImmutable(), [.. networks?.Keys.Select(name => Of(name, networks[name])) ?? []],
             pod.Volumes.MeasureClaims());
     }
 
     async Task<ContainerStatistics?> TryMeasureAsync(DockerContainer container, CancellationToken cancel)
     {
-        if (await TryReadAsync(container.Id, cancel).ConfigureAwait(false) is not { CPUStats.CPUUsage.TotalUsage: > 0 } stats) return null;
+        var stats = await TryReadAsync(container.Id, cancel).ConfigureAwait(false);
+        if (stats is null || ContainerAccess.CpuTimeOf(stats) == TimeSpan.Zero) return null;
         try
         {
             return Of(container, stats, await access.MemoryOfAsync(container, stats, cancel).ConfigureAwait(false));
@@ -47,7 +48,7 @@ sealed class PodStatisticsReader(ConcurrentDictionary<PodRun, DockerPod> pods, C
         }
     }
 
-    async Task<ContainerStatsResponse?> TryReadAsync(string id, CancellationToken cancel)
+    async Task<EngineJson?> TryReadAsync(string id, CancellationToken cancel)
     {
         try
         {
@@ -60,25 +61,31 @@ sealed class PodStatisticsReader(ConcurrentDictionary<PodRun, DockerPod> pods, C
     }
 
     /// <summary>The engine counts no kills inside a container. The node adds those that ended one.</summary>
-    static ContainerStatistics Of(DockerContainer container, ContainerStatsResponse stats, MemoryStat memory)
+    static ContainerStatistics Of(DockerContainer container, EngineJson stats, MemoryStat memory)
     {
+        var limit = stats["cpu_stats"]["throttling_data"];
         return new ContainerStatistics(ContainerAccess.UsageOf(container.Name, stats, memory), container.StartedAt)
         {
-            Memory = (long?)stats.MemoryStats?.Usage,
+            Memory = stats["memory_stats"]["usage"].Number ?? 0,
             WorkingSet = ContainerAccess.WorkingSetOf(stats, memory),
             Anonymous = memory.Anonymous,
             Cache = memory.Cache,
             OomKills = 0,
-            Throttling = stats.CPUStats?.ThrottlingData is { Periods: > 0 } limit
-                ? new CpuThrottling((long)limit.Periods, (long)limit.ThrottledPeriods, TimeSpan.FromTicks((long)limit.ThrottledTime / 100))
+            Throttling = limit["periods"].Number is > 0 and var periods
+                ? new CpuThrottling(periods, limit["throttled_periods"].Number ?? 0, ContainerAccess.Nanoseconds(limit["throttled_time"]))
                 : null,
         };
     }
 
     /// <summary>Podman 4 counts only bytes, and reports 0 for the rest.</summary>
-    static InterfaceStatistics Of(string name, NetworkStats stats) => stats.RxPackets + stats.TxPackets == 0
-        ? new(name, new((long)stats.RxBytes, null, null, null), new((long)stats.TxBytes, null, null, null))
-        : new(
-            name, new((long)stats.RxBytes, (long)stats.RxPackets, (long)stats.RxErrors, (long)stats.RxDropped),
-            new((long)stats.TxBytes, (long)stats.TxPackets, (long)stats.TxErrors, (long)stats.TxDropped));
+    static InterfaceStatistics Of(string name, EngineJson stats)
+    {
+        var hasDetails = Count("rx_packets") + Count("tx_packets") > 0;
+        return new(
+            name, new(Count("rx_bytes"), Detail("rx_packets"), Detail("rx_errors"), Detail("rx_dropped")),
+            new(Count("tx_bytes"), Detail("tx_packets"), Detail("tx_errors"), Detail("tx_dropped")));
+
+        long Count(string field) => stats[field].Number ?? 0;
+        long? Detail(string field) => hasDetails ? Count(field) : null;
+    }
 }

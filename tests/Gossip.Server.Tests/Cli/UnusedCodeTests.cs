@@ -17,7 +17,7 @@ public sealed class UnusedCodeTests
         var removed = XDocument.Load(Path.Combine(AppContext.BaseDirectory, "UnusedCode.xml")).Descendants("assembly")
             .Single(assembly => (string?)assembly.Attribute("fullname") == "Docker.DotNet").Descendants("method").ToArray();
 
-        Assert.Contains(used, model => model.Name == "BlkioStatEntry"); // reached only through other models
+        Assert.Contains(used, model => model.Name == "ThrottleDevice"); // reached only through other models
         Assert.NotEmpty(removed);
         Assert.All(removed, method =>
         {
