@@ -9,12 +9,12 @@ public abstract class PodCgroupsContract : PodSuspensionContract
 {
     // In each hierarchy, all processes go two levels down. Version 2 then passes controllers on, so that none can enter the top again.
     const string Nest = """
-        cd /sys/fs/cgroup
+        cd /sys/fs/cgroup; read self _ </proc/self/stat
         [ -e cgroup.type ] && groups=. || groups='pids memory cpu cpuacct freezer'
         for group in $groups; do
           mkdir -p $group/.inner/leaf || exit 1
           for pid in $(cat $group/cgroup.procs); do echo $pid 2>/dev/null >$group/.inner/leaf/cgroup.procs; done
-          grep -qx $$ $group/.inner/leaf/cgroup.procs || exit 1
+          grep -qx $self $group/.inner/leaf/cgroup.procs || exit 1
         done
         [ ! -e cgroup.type ] || echo +memory +pids >cgroup.subtree_control || exit 1
 
