@@ -4,7 +4,7 @@ namespace Gossip;
 sealed class ThirdPartyData(string name)
 {
     public static readonly ThirdPartyData Manifests = new("manifests"), Formats = new("formats"), Charts = new("charts");
-    public static readonly ThirdPartyData Apps = new("apps"), Cel = new("cel");
+    public static readonly ThirdPartyData Apps = new("apps"), Cel = new("cel"), Policies = new("policies");
 
     /// <summary>The reason for a skipped test. CI recognises it by the variable.</summary>
     public string Absent => $"{Variable} names no directory; the contributing page says where to get the files";

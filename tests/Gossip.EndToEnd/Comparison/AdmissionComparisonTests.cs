@@ -28,10 +28,11 @@ public sealed class AdmissionComparisonTests(AdmissionComparisonTests.Servers se
     [Fact]
     public async Task The_policies_of_Kubescape_and_Kyverno_give_the_same_verdicts()
     {
-        var policies = PublicPolicies.Read(ThirdPartyData.Cel.FindOrSkip());
+        FullRun.Require(FullRun.Costly);
+        var policies = PublicPolicies.Read(ThirdPartyData.Policies.FindOrSkip());
         var comparison = new PolicyComparison((await servers.StartAsync()).Twins);
 
-        await comparison.RunAsync(policies, every: FullRun.IsOn ? 1 : 16);
+        await comparison.RunAsync(policies);
 
         TestContext.Current.TestOutputHelper?.WriteLine(comparison.Summary);
         Assert.True(comparison.Differences.Count == 0, $"{comparison.Summary}\n{string.Join('\n', comparison.Differences)}");

@@ -29,8 +29,7 @@ sealed partial class PolicyComparison(ApiTwins twins)
     public string Summary => $"{Policies} policies, {Objects} objects, {Denials} denials. "
         + $"Left out: {uncompiled} policies that Kubernetes rejects, and {rejected} objects that a server's own validation rejects";
 
-    /// <param name="every">Only one of so many objects is sent.</param>
-    public async Task RunAsync(PublicPolicies policies, int every)
+    public async Task RunAsync(PublicPolicies policies)
     {
         await twins.CreateAsync("apis/apiextensions.k8s.io/v1/customresourcedefinitions", policies.Definition.ToJsonString());
         await twins.CreateAsync("apis/kubescape.io/v1/controlconfigurations", policies.Parameters.ToJsonString());
@@ -41,10 +40,9 @@ sealed partial class PolicyComparison(ApiTwins twins)
             foreach (var policy in batch) await BindAsync(policy, $"batch-{number}", policies.Parameters["metadata"]!["name"].AsText());
         }
         await UntilEnforcedAsync(policies);
-        var counted = 0;
         foreach (var (number, batch) in batches.Index())
             foreach (var document in batch.SelectMany(policy => policy.Objects).DistinctBy(document => document.ToJsonString()))
-                if (counted++ % every == 0) await CompareAsync(document, $"batch-{number}");
+                await CompareAsync(document, $"batch-{number}");
     }
 
     async Task BindAsync(PublicPolicy policy, string @namespace, string parameters)

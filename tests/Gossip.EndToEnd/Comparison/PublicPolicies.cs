@@ -9,7 +9,7 @@ namespace Gossip.EndToEnd.Comparison;
 /// <param name="Objects">Those that its authors test it with.</param>
 sealed record PublicPolicy(string Name, JsonObject Spec, JsonObject[] Objects);
 
-/// <summary>The policies of Kubescape and Kyverno, from GOSSIP_CEL.</summary>
+/// <summary>The policies of Kubescape and Kyverno, from GOSSIP_POLICIES.</summary>
 /// <param name="Definition">The kind of Kubescape's parameters.</param>
 sealed partial record PublicPolicies(PublicPolicy[] All, JsonObject Definition, JsonObject Parameters)
 {
