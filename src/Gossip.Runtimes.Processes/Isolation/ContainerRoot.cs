@@ -200,9 +200,8 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     {
         WriteReadable("hostname", PodHostname.Of(launch) + "\n");
         WriteReadable("hosts", PodNames.Hosts(launch, ip));
-        if (PodNames.Resolver(launch) is { Length: > 0 } resolver) WriteReadable("resolv.conf", resolver);
-        // often a link into /run
-        else if (File.Exists("/etc/resolv.conf")) WriteReadable("resolv.conf", File.ReadAllText("/etc/resolv.conf"));
+        var resolver = PodNames.Resolver(launch) is { Length: > 0 } own ? own : PodNames.ReadResolver("/etc/resolv.conf");
+        WriteReadable("resolv.conf", resolver ?? "");
     }
 
     /// <summary>A file of the container's own <c>/etc</c> that every user in it can read, whatever the node's umask.</summary>

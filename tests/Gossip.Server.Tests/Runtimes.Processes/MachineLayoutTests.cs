@@ -70,6 +70,18 @@ public sealed class MachineLayoutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_pod_starts_though_the_machines_resolv_conf_leads_nowhere()
+    {
+        const string Dangling = """
+            mkdir $0/etc; mount -t tmpfs -o mode=755 none $0/etc; ln -s /run/stopped-resolver/resolv.conf $0/etc/resolv.conf
+            mount -t overlay -o ro,lowerdir=$0/etc:/etc none /etc
+
+            """;
+
+        Assert.Equal("end\n", await RunPodAsync(Dangling, IsolatedPod.Of("cat /etc/resolv.conf; echo end")));
+    }
+
+    [Fact]
     public async Task Images_run_though_a_container_cannot_use_the_machines_shell()
     {
         // A container sees nothing of a ramfs, so it finds the empty file that this mount covers.
