@@ -8,7 +8,16 @@ static class Equality
     public static bool Holds(object left, object right, Meter meter)
     {
         meter.Check();
+        if (left is not ICelValue) return Compare(left, right, meter);
         RuntimeHelpers.EnsureSufficientExecutionStack();
+        var held = meter.Held;
+        var holds = Compare(left, right, meter);
+        meter.ReleaseTo(held);
+        return holds;
+    }
+
+    static bool Compare(object left, object right, Meter meter)
+    {
         switch (left, right)
         {
             case (string one, string other):
@@ -20,8 +29,7 @@ static class Equality
             case (CelList one, CelList other):
                 return one.Count == other.Count && HaveSameItems(one, other, meter);
             case (CelMap one, CelMap other):
-                return one.Count == other.Count
-                    && one.Keys.All(key => other.Find(key) is { } value && Holds(one.Find(key)!, value, meter));
+                return one.Count == other.Count && HaveSameEntries(one, other, meter);
             case (CelOptional { Value: { } one }, CelOptional { Value: { } other }):
                 return Holds(one, other, meter);
             default:
@@ -66,10 +74,24 @@ static class Equality
         }
     }
 
+    static bool HaveSameEntries(CelMap one, CelMap other, Meter meter)
+    {
+        foreach (var key in one.Keys)
+            if (other.Find(key) is not { } value || !Holds(one.Find(key)!, value, meter)) return false;
+        return true;
+    }
+
     static bool HaveSameItems(CelList one, CelList other, Meter meter)
     {
-        if (one.MapKeys is null) return Enumerable.Range(0, one.Count).All(at => Holds(one[at], other[at], meter));
-        var items = one.Items.ToHashSet(Identity(one.MapKeys, meter));
+        if (one.MapKeys is not null) return HaveSameMembers(one, other, meter);
+        for (var at = 0; at < one.Count; at++)
+            if (!Holds(one[at], other[at], meter)) return false;
+        return true;
+    }
+
+    static bool HaveSameMembers(CelList one, CelList other, Meter meter)
+    {
+        var items = one.Items.ToHashSet(Identity(one.MapKeys!, meter));
         return other.Items.All(item => items.TryGetValue(item, out var same) && Holds(same, item, meter));
     }
 

@@ -93,6 +93,7 @@ public sealed class MeterTests
     [InlineData("items.exists(a, a < 50 && {'a': true}[near] || a == 50)")]
     [InlineData("items.map(a, items + items + items + items).size() == 3000")]
     [InlineData("items.map(a, a < 100 ? text.reverse().substring(0, 1) : '').join().size() == 100")]
+    [InlineData("[items.filter(n, n < 600).map(n, {'a': [n]})].all(maps, sets.contains(maps, maps))")]
     public void Garbage_does_not_count(string source) => Assert.Equal(true, Evaluate(source));
 
     [Fact]

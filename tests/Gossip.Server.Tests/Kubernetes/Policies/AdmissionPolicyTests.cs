@@ -31,6 +31,22 @@ public sealed class AdmissionPolicyTests : ExpressionTest
         await OkAsync(SendAsync(HttpMethod.Delete, $"{Maps}/a"));
     }
 
+    [Theory, InlineData("Fail"), InlineData("Ignore")]
+    public async Task Variables_that_together_exceed_the_memory_limit_follow_the_failure_policy(string failurePolicy)
+    {
+        // Each has 2 MB.
+        var variables = Enumerable.Range(0, 60).Select(i => $"{{name: v{i}, expression: \"object.data.k.reverse()\"}}");
+        var readsAll = string.Join(" && ", Enumerable.Range(0, 60).Select(i => $"variables.v{i} != ''"));
+        await CreateAsync(Policies, Policy(
+            "configmaps", readsAll, $"variables: [{string.Join(", ", variables)}]\n  failurePolicy: {failurePolicy}"));
+        await CreateAsync(Bindings, Binding("Deny"));
+        var large = $"{{metadata: {{name: b}}, data: {{k: {new string('a', 1_000_000)}}}}}";
+
+        await CreateAsync(Maps, Map);
+        if (failurePolicy == "Ignore") await CreateAsync($"{Maps}?dryRun=All", large);
+        else await FailsAsync(422, "exceeded its memory limit", PostAsync(Maps, large));
+    }
+
     [Fact]
     public async Task A_policy_on_pods_judges_each_new_template_of_a_workload()
     {
