@@ -2,7 +2,7 @@ using Gossip.Kubernetes.Cel.Values;
 
 namespace Gossip.Kubernetes.Cel;
 
-/// <summary>What a call costs besides its one step. None costs more than in Kubernetes, so a rule that passes there passes here.</summary>
+/// <summary>What a call costs besides its one step. It is no more than in Kubernetes, so a rule that passes there passes here.</summary>
 static class Costs
 {
     /// <summary>As in Kubernetes, so an expression can make two checks.</summary>

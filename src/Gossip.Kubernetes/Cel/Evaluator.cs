@@ -64,7 +64,7 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
     {
         Expr.Select select => Select(select),
         Expr.Call call => Call(call),
-        Expr.Has has => Has(Evaluate(has.Of.Operand), has.Of.Field),
+        Expr.Has has => Has(has),
         Expr.Logical logical => Logical(logical.Terms.Select(Evaluate), logical.IsAnd),
         Expr.Index index => Index(index),
         Expr.Conditional choice => Conditional(choice),
@@ -115,10 +115,25 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
 
     object Variable(string name)
     {
+        if ((Local(name) ?? variables(name)) is not { } value)
+            return (object?)CelType.Named(name) ?? new CelError($"no such attribute(s): {name}");
         budget.Spend(1);
+        return value;
+    }
+
+    object? Local(string name)
+    {
         for (var i = locals.Count - 1; i >= 0; i--)
             if (locals[i].Name == name) return locals[i].Value;
-        return variables(name) ?? (object?)CelType.Named(name) ?? new CelError($"no such attribute(s): {name}");
+        return null;
+    }
+
+    object Has(Expr.Has has)
+    {
+        var owner = Evaluate(has.Of.Operand);
+        // Kubernetes takes back the step of the tested field, also where it never got that far.
+        if (owner is CelOptional { Value: null }) budget.Spend(-1);
+        return Has(owner, has.Of.Field);
     }
 
     static object Has(object owner, string field) => owner switch
@@ -189,7 +204,9 @@ sealed class Evaluator(Func<string, object?> variables, CostBudget budget)
 
     object Invoke(Expr.Call call, Overload overload, object[] values)
     {
-        budget.Spend(call.Steps + (call.Cost?.Invoke(values) ?? 0));
+        // As in Kubernetes, a call on an empty text is free, and one whose types were unknown costs only its step.
+        if (values is not ["", ..]) budget.Spend(call.Steps);
+        if (call.Chosen is not null && call.Cost is { } cost) budget.Spend(cost(values));
         try
         {
             return overload.Invoke(new(values, meter));

@@ -1,8 +1,10 @@
+using Gossip.Node.Work;
+
 namespace Gossip.Kubernetes.Cel;
 
 /// <summary>
 /// Bounds the time and memory of users' rules and patterns. It measures both, so no function has to know its own price: a loop only has
-/// to call <see cref="Check"/>. The runtime counts allocations by thread, so a meter stays on the thread that made it.
+/// to call <see cref="Check"/>. Both are counted by thread, so a meter stays on the thread that made it.
 /// </summary>
 sealed class Meter(TimeSpan time, long bytes, CancellationToken ct)
 {
@@ -13,8 +15,9 @@ sealed class Meter(TimeSpan time, long bytes, CancellationToken ct)
 
     public static readonly TimeSpan MaxTime = TimeSpan.FromSeconds(2.5);
 
-    readonly long started = Environment.TickCount64;
-    readonly TimeSpan cpuAtStart = Environment.CpuUsage.TotalTime;
+    readonly TimeSpan started = ThreadClock.CpuTime();
+
+    /// <summary>The time cannot be up before this tick. That clock is much cheaper to read.</summary>
     long due = Environment.TickCount64 + (long)time.TotalMilliseconds;
 
     /// <summary>The thread's count of allocated bytes at which <see cref="Held"/> is zero.</summary>
@@ -26,17 +29,8 @@ sealed class Meter(TimeSpan time, long bytes, CancellationToken ct)
     /// <summary>The limit that was exceeded. Every later check fails too.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>At least the thread's CPU time. Waiting for a processor does not count, so a busy machine rejects no good rule.</summary>
-    public TimeSpan Elapsed
-    {
-        get
-        {
-            var wall = TimeSpan.FromMilliseconds(Environment.TickCount64 - started);
-            if (wall == TimeSpan.Zero) return wall;
-            var cpu = Environment.CpuUsage.TotalTime - cpuAtStart;
-            return cpu < wall ? cpu : wall;
-        }
-    }
+    /// <summary>CPU time, so that neither a busy machine nor other requests make a good rule fail.</summary>
+    public TimeSpan Elapsed => ThreadClock.CpuTime() - started;
 
     /// <summary>The bytes that were allocated and not released: at least what the current expression can still reach.</summary>
     public long Held => GC.GetAllocatedBytesForCurrentThread() - origin;
@@ -58,10 +52,16 @@ sealed class Meter(TimeSpan time, long bytes, CancellationToken ct)
     /// <exception cref="OperationCanceledException"/>
     public void Check(long moreBytes = 0)
     {
+        if (!HasRoom(moreBytes)) throw new LimitExceededException();
+    }
+
+    /// <summary>As <see cref="Check"/>, with false for a limit that is exceeded.</summary>
+    public bool HasRoom(long moreBytes)
+    {
         var used = kept + Held;
         Peak = Math.Max(Peak, used);
         if (!IsExceeded() && used + moreBytes > bytes) Problem = TooLarge;
-        if (Problem is not null) throw new LimitExceededException();
+        return Problem is null;
     }
 
     /// <summary>Declares that all but so many bytes are garbage.</summary>

@@ -24,6 +24,16 @@ static class StructuralSchema
     public static IEnumerable<string> MapKeys(JsonObject list) =>
         (list["x-kubernetes-list-map-keys"] as JsonArray ?? []).Select(key => key.AsText()).Order(StringComparer.Ordinal);
 
+    /// <summary>The JSON of the fields that identify an item. It is no longer than the item, however many keys there are.</summary>
+    public static string KeyOf(JsonNode? item, HashSet<string> keys)
+    {
+        var key = new JsonObject();
+        foreach (var (name, value) in (item as JsonObject ?? []).Where(field => keys.Contains(field.Key) && field.Value is not null)
+            .OrderBy(field => field.Key, StringComparer.Ordinal))
+            key[name] = value!.DeepClone();
+        return key.ToJsonString();
+    }
+
     /// <summary>Fills in defaults where a field is absent; a default's own fields too. A null is absent, unless it is nullable.</summary>
     /// <returns>False if the defaults exceed the budget. Only some are filled in then.</returns>
     public static bool TryComplete(JsonNode? value, JsonObject schema, ExpansionBudget budget)
@@ -114,11 +124,12 @@ static class StructuralSchema
     static IEnumerable<(string Field, string Message)> Duplicates(JsonArray items, JsonObject schema, string path)
     {
         if (schema["x-kubernetes-list-type"].AsText() is not ("set" or "map")) yield break;
-        var (keys, seen) = (MapKeys(schema).ToArray(), new HashSet<string>(StringComparer.Ordinal));
+        if (items.Count < 2) yield break;
+        HashSet<string> keys = [.. MapKeys(schema)], seen = [];
         foreach (var (at, item) in items.Index())
         {
-            var key = keys.Length == 0 ? item : new JsonObject(keys.Select(key => KeyValuePair.Create(key, item.Below(key)?.DeepClone())));
-            if (key is not null && !seen.Add(key.ToJsonString())) yield return ($"{path}[{at}]", $"Duplicate value: {Short(key)}");
+            var key = keys.Count == 0 ? item?.ToJsonString() : KeyOf(item, keys);
+            if (key is not null && !seen.Add(key)) yield return ($"{path}[{at}]", $"Duplicate value: {Short(key)}");
         }
     }
 
@@ -201,5 +212,7 @@ static class StructuralSchema
 
     static bool IsTrue(JsonNode? node) => node is JsonValue value && value.GetValueKind() == JsonValueKind.True;
 
-    static string Short(JsonNode value) => value.ToJsonString() is { Length: > 80 } text ? $"{text[..80]}…" : value.ToJsonString();
+    static string Short(JsonNode value) => Short(value.ToJsonString());
+
+    static string Short(string json) => json.Length > 80 ? $"{json[..80]}…" : json;
 }

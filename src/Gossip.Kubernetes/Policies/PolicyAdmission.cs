@@ -33,7 +33,9 @@ sealed class PolicyAdmission(AdmissionRequest request, Requester requester, Clus
     /// <exception cref="RequestRejected">With the first denial, after all policies have been evaluated.</exception>
     public async Task ValidateAsync(CancellationToken ct)
     {
-        foreach (var (policy, binding, kind) in Matching(request, node))
+        // All share the write's time, so one that cannot fail the write must not use it up before one that can.
+        var ordered = Matching(request, node).OrderBy(one => !one.Binding.Actions.Contains("Deny") ? 2 : one.Policy.IgnoresFailure ? 1 : 0);
+        foreach (var (policy, binding, kind) in ordered)
         {
             if (!policy.Match.Selects(request) || !binding.Match.Selects(request)) continue;
             foreach (var broken in policy.Broken)

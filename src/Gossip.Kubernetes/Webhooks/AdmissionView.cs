@@ -12,7 +12,7 @@ namespace Gossip.Kubernetes.Webhooks;
 static class AdmissionView
 {
     /// <summary>Their defaults apply only where nothing is written, so a webhook that changes a part has to keep the rest.</summary>
-    static readonly string[] KeptWhole = ["resources", "imagePullSecrets"];
+    static readonly string[] KeptWhole = ["resources", "imagePullSecrets", "labels"];
 
     public static AdmissionRequest ForMutation(AdmissionRequest request) => Of(request, isPrepared: false);
 
@@ -34,7 +34,14 @@ static class AdmissionView
     public static JsonObject WithoutAdditions(JsonObject mutated, JsonObject shown, AdmissionRequest request)
     {
         if (shown == request.Object) return mutated;
-        var result = (JsonObject)Undo(mutated, shown, request.Object)!;
+        var written = request.Object!;
+        if (request.Kind is PodKind && mutated["spec"] is JsonObject changed && TokenVolume.IsEdited(changed))
+        {
+            // The volume and its mounts are stored together, or not at all.
+            written = (JsonObject)written.DeepClone();
+            if (written["spec"] is JsonObject own) TokenVolume.Admit(own, request.Name.Namespace, request.Cluster);
+        }
+        var result = (JsonObject)Undo(mutated, shown, written)!;
         if (request is { Kind: PodKind, Operation: Operation.Create } && result["spec"] is JsonObject spec)
         {
             // An injected container may copy the token's mount, which it gets anyway.

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Cel;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.CustomKinds.Validations;
 using Gossip.Kubernetes.Kinds;
@@ -34,29 +35,41 @@ static class ExpressionChecks
             var isWaived = requester?.MaySkipRulesOf(kind, cluster) == true;
             Report(check.Errors, isWaived, submission, requester);
         }
-        else if (!submission.OfStatus) CheckExpressions(submission, old, node, cluster);
+        else if (!submission.OfStatus && HasExpressions(submission.Kind))
+            await CheckExpressionsAsync(submission, old, node, cluster, ct);
     }
 
-    static void CheckExpressions(Submission submission, JsonObject? old, ClusterAccess node, ClusterIndex cluster)
+    static bool HasExpressions(ServedKind kind) => kind is AdmissionPolicyKind or WebhookConfigurationKind or CustomResourceDefinitionKind;
+
+    static async Task CheckExpressionsAsync(
+        Submission submission, JsonObject? old, ClusterAccess node, ClusterIndex cluster, CancellationToken ct)
     {
         var requester = node.Admission.Requester;
         if (submission.Kind is AdmissionPolicyKind && requester is not null)
             Report([.. ParamAccess.Problems(submission, old, requester.Caller, node, cluster)], isWaived: false, submission, requester);
-        var problems = Problems(submission.Kind, submission.Root);
+        var problems = await ProblemsAsync(submission.Root);
         if (problems.Count == 0) return;
-        var known = (old is null ? [] : Problems(submission.Kind, old)).Select(problem => problem.Message).ToHashSet();
+        var known = (old is null ? [] : await ProblemsAsync(old)).Select(problem => problem.Message).ToHashSet();
         Report(problems.FindAll(problem => known.Contains(problem.Message)), isWaived: true, submission, requester);
         Report(problems.FindAll(problem => !known.Contains(problem.Message)), requester is { IsRestoring: true }, submission, requester);
+
+        ValueTask<List<FieldError>> ProblemsAsync(JsonObject root) =>
+            submission.Deadline.RunAsync(meter => Problems(submission.Kind, root, meter), ct);
     }
 
-    static List<FieldError> Problems(ServedKind kind, JsonObject root)
+    static List<FieldError> Problems(ServedKind kind, JsonObject root, Meter meter)
     {
+        var length = ExpressionSize.Of(root);
+        meter.ReleaseTo(0);
+        if (length > ExpressionSize.MaxCharacters)
+            return [FieldError.Forbidden("<nil>", $"its expressions and patterns have over {ExpressionSize.MaxCharacters} characters")];
+        // Asking for the memory first makes large ones take turns.
+        if (!meter.HasRoom(length * ExpressionSize.BytesPerCharacter)) return [FieldError.Forbidden("<nil>", meter.Problem!)];
         if (kind == AdmissionPolicyKind.Policy) return [.. PolicyProblems.OfPolicy(root["spec"])];
         if (kind == AdmissionPolicyKind.Binding) return [.. PolicyProblems.OfBinding(root["spec"])];
         if (kind is WebhookConfigurationKind)
             return [.. (root["webhooks"] as JsonArray ?? [])
                 .SelectMany((hook, i) => MatchConditions.Problems(hook, $"webhooks[{i}]", AdmissionVariables.Types))];
-        if (kind is not CustomResourceDefinitionKind) return [];
         var problems = SchemaRules.OfDefinition(root).SelectMany(version => version.All).SelectMany(rule => rule.Problems);
         var misplaced =
             from version in (root.Below("spec", "versions") as JsonArray ?? []).Index()

@@ -49,6 +49,5 @@ static class Lists
     static long IndexOf(Arguments a, IEnumerable<int> order) =>
         order.FirstOrDefault(at => Equality.Holds(a.List(0)[at], a[1], a.Meter), -1);
 
-    static Func<object, bool> IsIn(Arguments a, int list) =>
-        wanted => a.List(list).Items.Any(item => Equality.Holds(wanted, item, a.Meter));
+    static Func<object, bool> IsIn(Arguments a, int list) => wanted => Equality.Contains(a.List(list), wanted, a.Meter);
 }

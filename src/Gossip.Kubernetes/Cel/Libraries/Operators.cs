@@ -17,7 +17,7 @@ static class Operators
         table.Add("-_(double) double", a => -a.Get<double>(0));
         table.Add("_==_(A,A) bool", a => Equality.Holds(a[0], a[1], a.Meter));
         table.Add("_!=_(A,A) bool", a => !Equality.Holds(a[0], a[1], a.Meter));
-        table.Add("@in(A,list:A) bool", a => a.List(1).Items.Any(item => Equality.Holds(a[0], item, a.Meter)));
+        table.Add("@in(A,list:A) bool", a => Equality.Contains(a.List(1), a[0], a.Meter));
         table.Add("@in(A,map:A:B) bool", a => a.Get<CelMap>(1).Find(a[0]) is not null);
         AddArithmetic<long>(table, "int");
         AddArithmetic<ulong>(table, "uint");

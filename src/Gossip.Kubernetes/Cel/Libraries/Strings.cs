@@ -15,9 +15,9 @@ static class Strings
         table.Add("string contains(string) bool", a => First(a, 0) >= 0);
         table.Add("string charAt(int) string", a => a.Text(0)[Offset(a, 1)..CodePoints.Next(a.Text(0), Offset(a, 1))]);
         table.Add("string indexOf(string) int", a => Index(a, First(a, 0)));
-        table.Add("string indexOf(string,int) int", a => Index(a, First(a, Offset(a, 2))));
+        table.Add("string indexOf(string,int) int", a => IndexFrom(a, First));
         table.Add("string lastIndexOf(string) int", a => Index(a, Last(a, a.Text(0).Length)));
-        table.Add("string lastIndexOf(string,int) int", a => Index(a, Last(a, Offset(a, 2))));
+        table.Add("string lastIndexOf(string,int) int", a => IndexFrom(a, Last));
         table.Add("string lowerAscii() string", a => Map(a.Text(0), c => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c));
         table.Add("string upperAscii() string", a => Map(a.Text(0), c => char.IsAsciiLetterLower(c) ? char.ToUpperInvariant(c) : c));
         table.Add("string replace(string,string) string", a => Replace(a, -1));
@@ -87,6 +87,13 @@ static class Strings
     static int First(Arguments a, int from) => TextSearch.First(a.Text(0), a.Text(1), from, a.Meter);
 
     static int Last(Arguments a, int until) => TextSearch.Last(a.Text(0), a.Text(1), until, a.Meter);
+
+    /// <summary>Kubernetes takes an index past the end, which the CEL specification does not.</summary>
+    static long IndexFrom(Arguments a, Func<Arguments, int, int> search)
+    {
+        if (a.Text(1).Length == 0) return a.Int(2);
+        return a.Int(2) >= CodePoints.Count(a.Text(0)) ? -1 : Index(a, search(a, Offset(a, 2)));
+    }
 
     static int Offset(Arguments a, int argument) =>
         CodePoints.Offset(a.Text(0), a.Int(argument)) ?? throw new CelException($"index out of range: {a.Int(argument)}");

@@ -36,7 +36,7 @@ static class Urls
     static object ToUrl(string text)
     {
         var (located, fragment) = Cut(text, '#');
-        if (IsValid(text) && HasValidEscapes(fragment) && Parse(located) is { } url) return url with { Fragment = fragment };
+        if (IsValid(text) && HasValidEscapes(fragment) && Parse(located, isReference: true) is { } url) return url with { Fragment = fragment };
         var why = HasControl(text) ? "net/url: invalid control character in URL"
             : text.Length == 0 ? "empty url"
             : "invalid URI for request";
@@ -46,7 +46,8 @@ static class Urls
     static bool HasControl(string text) => text.AsSpan().ContainsAnyInRange('\0', '\x1f') || text.Contains('\x7f');
 
     /// <summary>An absolute URL or an absolute path; null for anything else. As in a request line, a # is an ordinary character.</summary>
-    static Url? Parse(string text)
+    /// <param name="isReference">It may start with <c>//</c> and a host.</param>
+    static Url? Parse(string text, bool isReference = false)
     {
         if (HasControl(text)) return null;
         var colon = text.IndexOf(':');
@@ -56,14 +57,24 @@ static class Urls
         var (path, query) = Cut(hasScheme ? text[(colon + 1)..] : text, '?');
         if (!path.StartsWith('/')) return new(scheme, path, "", "", query); // such as mailto:
         if (!HasValidEscapes(path)) return null;
-        if (!hasScheme || !path.StartsWith("//", StringComparison.Ordinal)) return new(scheme, "", "", path, query);
+        var mayHaveHost = hasScheme || isReference && !path.StartsWith("///", StringComparison.Ordinal);
+        if (!mayHaveHost || !path.StartsWith("//", StringComparison.Ordinal)) return new(scheme, "", "", path, query);
         var authority = Cut(path[2..], '/').Before;
         var host = authority.LastIndexOf('@') + 1;
         var url = new Url(scheme, authority[..host], authority[host..], path[(2 + authority.Length)..], query);
-        var isHostValid = Has(url.Host, $"{Unreserved}{SubDelimiters}:[]<>\"%", allowsUnicode: true)
-            && (!url.Host.StartsWith('[') || url.Host.Contains(']'));
         var isPortValid = !url.Port.AsSpan().ContainsAnyExceptInRange('0', '9');
-        return isHostValid && isPortValid && Has(url.User, $"{Unreserved}{SubDelimiters}:%@") ? url : null;
+        var isValid = IsHost(url.Host) && isPortValid && Has(url.User, $"{Unreserved}{SubDelimiters}:%@");
+        return isValid ? url with { Host = Uri.UnescapeDataString(url.Host) } : null;
+    }
+
+    static bool IsHost(string host)
+    {
+        if (!Has(host, $"{Unreserved}{SubDelimiters}:[]<>\"%", allowsUnicode: true) || !HasValidEscapes(host)) return false;
+        if (host.StartsWith('[')) return host.LastIndexOf(']') is > 0 and var end && host.AsSpan(end + 1) is [] or [':', ..];
+        // A name may escape only a percent sign, and what is not ASCII.
+        for (var at = host.IndexOf('%'); at >= 0; at = host.IndexOf('%', at + 1))
+            if (host[at + 1] < '8' && !host.AsSpan(at).StartsWith("%25")) return false;
+        return true;
     }
 
     static bool Has(ReadOnlySpan<char> text, string others, bool allowsUnicode = false)

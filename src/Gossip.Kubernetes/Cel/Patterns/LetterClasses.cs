@@ -51,7 +51,10 @@ static class LetterClasses
     public static Func<int, bool> Between(int first, int last) => letter => letter >= first && letter <= last;
 
     public static Func<int, bool> IgnoringCase(Func<int, bool> matches) => letter =>
-        matches(letter) || matches(Rune.ToLowerInvariant(new(letter)).Value) || matches(Rune.ToUpperInvariant(new(letter)).Value);
+        matches(letter) || matches(Fold(letter)) || matches(Rune.ToUpperInvariant(new(letter)).Value);
+
+    /// <summary>The usual lower case of a letter. Some have two, such as σ and ς.</summary>
+    public static int Fold(int letter) => Rune.IsValid(letter) ? Rune.ToLowerInvariant(Rune.ToUpperInvariant(new(letter))).Value : letter;
 
     /// <param name="bounds">The first and the last letter of each range.</param>
     static Func<int, bool> Ranges(string bounds) => letter =>

@@ -61,6 +61,7 @@ sealed class PatternParser(PatternReader reader)
         if (reader.Rest is not ['{', .. var rest] || rest.IndexOfAnyExcept("0123456789,") is not (> 0 and var end)) return null;
         var bounds = rest[..end].ToString().Split(',');
         if (rest[end] != '}' || bounds is not ([_] or [not "", _])) return null;
+        if (Array.Exists(bounds, bound => bound is ['0', _, ..])) return null;
         reader.At += end + 2;
         var min = Count(bounds[0]);
         int? max = bounds[^1].Length == 0 ? null : Count(bounds[^1]);
@@ -103,6 +104,7 @@ sealed class PatternParser(PatternReader reader)
     PatternNode.Letter Literal(int wanted)
     {
         var ignoresCase = flags.HasFlag(Flags.IgnoreCase);
+        if (ignoresCase) wanted = LetterClasses.Fold(wanted);
         var key = ignoresCase ? ~wanted : wanted;
         if (literals.TryGetValue(key, out var known)) return known;
         return literals[key] = new(reader.Class(LetterClasses.Between(wanted, wanted), isNegated: false, ignoresCase));

@@ -37,6 +37,24 @@ static class Equality
         }
     }
 
+    public static bool Contains(CelList list, object wanted, Meter meter)
+    {
+        const int Short = 256;
+        meter.Check();
+        for (var at = 0; at < list.Count; at++)
+        {
+            // The usual items take less time to compare than the meter takes to check.
+            var isSame = (wanted, list[at]) switch
+            {
+                (long one, long other) => one == other,
+                (string { Length: < Short } one, string other) => one == other,
+                var (one, other) => Holds(one, other, meter),
+            };
+            if (isSame) return true;
+        }
+        return false;
+    }
+
     /// <summary>Null if one is NaN.</summary>
     public static int? CompareNumbers(object left, object right)
     {

@@ -18,7 +18,7 @@ sealed class RuleCheck
     readonly CostBudget budget;
     readonly JsonObject root;
     readonly JsonObject? oldRoot;
-    bool hasStopped;
+    bool hasStopped, checksUnchanged;
     int reported;
 
     /// <param name="old">Null for a create.</param>
@@ -27,7 +27,10 @@ sealed class RuleCheck
         budget = new(CostBudget.PerObject, meter);
         this.root = root;
         oldRoot = old;
-        Visit(rules, root, old, "", new(false));
+        Visit(rules, root, old, "", isUnchanged: false);
+        // These come last, so that a limit which they reach leaves no change unchecked.
+        checksUnchanged = true;
+        if (old is not null) Visit(rules, root, old, "", isUnchanged: false);
     }
 
     public List<FieldError> Errors { get; } = [];
@@ -43,10 +46,11 @@ sealed class RuleCheck
     bool RemovesFinalizer => Finalizers(oldRoot).Except(Finalizers(root)).Any();
 
     /// <param name="isUnchanged">Of the nearest parent that has an old value.</param>
-    void Visit(SchemaRules rules, JsonNode? value, JsonNode? old, string path, Lazy<bool> isUnchanged)
+    void Visit(SchemaRules rules, JsonNode? value, JsonNode? old, string path, bool isUnchanged)
     {
         if (value is null || hasStopped) return;
-        if (old is not null) isUnchanged = new(() => JsonNode.DeepEquals(value, old));
+        if (old is not null && value != root && !isUnchanged) isUnchanged = JsonNode.DeepEquals(value, old);
+        if (isUnchanged && !checksUnchanged) return;
         if (rules.Rules.Length > 0) Evaluate(rules, value, old, path, isUnchanged);
         if (value is JsonObject fields)
             foreach (var (name, field) in fields)
@@ -56,15 +60,13 @@ sealed class RuleCheck
                 else if (rules.Element is { } element) Visit(element, field, old.Below(name), $"{path}[{name}]", isUnchanged);
             }
         if (value is not JsonArray items || rules.Element is null) return;
-        var keys = rules.Schema.MapKeys ?? [];
-        var oldItems = keys.Length == 0 ? null : (old as JsonArray)?.ToLookup(KeyOf);
+        HashSet<string> keys = old is JsonArray ? [.. rules.Schema.MapKeys ?? []] : [];
+        var oldItems = keys.Count == 0 ? null : ((JsonArray)old!).ToLookup(item => StructuralSchema.KeyOf(item, keys));
         foreach (var (at, item) in items.Index())
-            Visit(rules.Element, item, oldItems?[KeyOf(item)].FirstOrDefault(), $"{path}[{at}]", isUnchanged);
-
-        string KeyOf(JsonNode? item) => string.Join(',', keys.Select(key => item.Below(key)?.ToJsonString()));
+            Visit(rules.Element, item, oldItems?[StructuralSchema.KeyOf(item, keys)].FirstOrDefault(), $"{path}[{at}]", isUnchanged);
     }
 
-    void Evaluate(SchemaRules rules, JsonNode value, JsonNode? old, string path, Lazy<bool> isUnchanged)
+    void Evaluate(SchemaRules rules, JsonNode value, JsonNode? old, string path, bool isUnchanged)
     {
         var self = JsonValues.Of(value, rules.Schema);
         var oldSelf = old is null ? null : JsonValues.Of(old, rules.Schema);
@@ -72,18 +74,20 @@ sealed class RuleCheck
         {
             var needsOldSelf = rule.IsTransition && !rule.HasOptionalOldSelf;
             if (hasStopped) return;
-            if (needsOldSelf && old is null && budget.WhySpent() is null) continue;
+            var readsNoChange = value == root ? ReadsNoChange(rule, rules.Schema) : isUnchanged;
+            var isSkipped = readsNoChange != checksUnchanged || needsOldSelf && old is null;
+            if (isSkipped && budget.WhySpent() is null) continue;
             var before = rule.HasOptionalOldSelf ? new CelOptional(oldSelf) : oldSelf;
             // A stored definition can have a rule that does not compile. It fails, so that no value passes unchecked.
             var result = rule.Program.Error is null ? rule.Program.Evaluate(Variables, budget) : false;
             if (result is true) continue;
             if (budget.WhySpent() is { } why)
             {
-                (ChangesOnlyMetadata ? Warnings : Errors).Add(rule.Stopped(path, why));
+                (checksUnchanged || ChangesOnlyMetadata ? Warnings : Errors).Add(rule.Stopped(path, why));
                 hasStopped = true;
                 return;
             }
-            var isRatcheted = (value == root ? ReadsNoChange(rule, rules.Schema) : isUnchanged.Value)
+            var isRatcheted = readsNoChange
                 // A transition rule may demand a change, but never of a write that releases the object.
                 && (!rule.IsTransition || result is CelError || RemovesFinalizer);
             if (!isRatcheted || Warnings.Count < Findings.Max) Add(rule.Explain(result, path, Variables, budget), isRatcheted);

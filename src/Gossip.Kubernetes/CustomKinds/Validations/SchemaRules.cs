@@ -11,7 +11,7 @@ sealed class SchemaRules
     const string Validations = "x-kubernetes-validations";
 
     /// <summary>Compiled at a kind's first write, and dropped with its definition.</summary>
-    static readonly ConditionalWeakTable<JsonObject, SchemaRules?> Compiled = [];
+    static readonly ConditionalWeakTable<JsonObject, Lazy<SchemaRules?>> Compiled = [];
 
     SchemaRules(JsonObject json, CelSchema schema, string field, string? uncorrelated)
     {
@@ -39,7 +39,7 @@ sealed class SchemaRules
     public IEnumerable<ValidationRule> All => Rules.Concat(Properties.Values.Append(Element).SelectMany(inner => inner?.All ?? []));
 
     /// <summary>Null if the kind has no rules.</summary>
-    public static SchemaRules? Of(CustomKind kind) => Compiled.GetValue(kind.Schema, schema => Compile(schema, ""));
+    public static SchemaRules? Of(CustomKind kind) => Compiled.GetValue(kind.Schema, schema => new(() => Compile(schema, ""))).Value;
 
     /// <summary>Those of each version, with fields named as Kubernetes does: versions that all have the same schema share it.</summary>
     public static IEnumerable<SchemaRules> OfDefinition(JsonObject definition)

@@ -104,13 +104,14 @@ static class TokenVolume
         return copy;
     }
 
-    /// <summary>False if the volume or a mount was edited, which makes it the pod's own.</summary>
+    /// <summary>Whether the volume or a mount was edited, which makes it the pod's own.</summary>
+    public static bool IsEdited(JsonObject spec) =>
+        !Named(spec["volumes"]).All(volume => IsSame(volume, Volume)) || !MountsOf(spec).All(mount => IsSame(mount, Mount));
+
     static bool TakeOut(JsonObject spec)
     {
-        var volumes = Named(spec["volumes"]).ToArray();
-        var mounts = MountsOf(spec).ToArray();
-        if (volumes is not [var volume] || !IsSame(volume, Volume) || !mounts.All(mount => IsSame(mount, Mount))) return false;
-        foreach (var item in mounts.Append(volume)) Remove(item);
+        if (Named(spec["volumes"]).ToArray() is not [var volume] || IsEdited(spec)) return false;
+        foreach (var item in MountsOf(spec).Append(volume).ToArray()) Remove(item);
         return true;
     }
 

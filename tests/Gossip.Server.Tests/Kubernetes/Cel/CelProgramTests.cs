@@ -31,12 +31,16 @@ public sealed class CelProgramTests
     [InlineData("items.all(a, size(text) > 0 && text != 'b' && dyn(text) == text)")]
     [InlineData("'a😀'.replace('', '-') == '-a-😀-' && 'aaa'.replace('a', 'b', 2) == 'bba' && 'a😀b'.split('', 2) == ['a', '😀b']")]
     [InlineData("(text + 'b').indexOf(text.substring(500) + 'b') == 500 && ('b' + text).lastIndexOf('b' + text.substring(500)) == 0")]
+    [InlineData("items.all(a, a >= 200 || size(text + text) > 0) && items.all(a, a in items)")]
+    [InlineData("'a'.indexOf('a', 3) == -1 && 'ab'.lastIndexOf('b', 2) == -1 && 'ab'.indexOf('', 5) == 5")]
+    [InlineData("url('//a/b').getHost() == 'a' && url('a://%C3%A9').getHost() == 'é' && !isURL('a://[::1]x/') && !isURL('a://a%41/')")]
+    [InlineData("'ς'.matches('(?i)σ') && 'σ'.matches('(?i)ς') && 'a{01}'.matches('^a{01}$')")]
     public void It_is_true(string source) => Assert.Equal(true, Evaluate(source));
 
     [Theory]
     [InlineData("items.all(a, items.all(b, a + b >= 0))")]
     [InlineData("items.all(a, sets.contains(items, items))")]
-    [InlineData("items.map(a, text + text)")]
+    [InlineData("items.all(a, string(text) + string(text) != '')")]
     [InlineData("items.all(a, text.matches('^a'))")]
     [InlineData("items.all(a, !items.exists(b, a + b < 0))")]
     public void It_is_stopped_by_its_cost(string source) => Assert.Equal(CelProgram.TooCostly, Evaluate(source));

@@ -10,8 +10,8 @@ public sealed class MeterTests
 
     static readonly TimeSpan Deadline = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Far more than any step takes on a busy machine, and far less than the minutes of a loop without a check.</summary>
-    static readonly TimeSpan MaxOverrun = TimeSpan.FromSeconds(5);
+    /// <summary>CPU time. It is far more than any step or collection takes, and far less than a loop without a check.</summary>
+    static readonly TimeSpan MaxOverrun = TimeSpan.FromSeconds(3);
 
     static readonly Dictionary<string, object> Variables = new()
     {

@@ -105,6 +105,27 @@ public sealed class ValidationRuleTests : ExpressionTest
     }
 
     [Fact]
+    public async Task A_limit_that_an_unchanged_value_reaches_blocks_no_other_change_and_hides_no_fault()
+    {
+        var rule = $"{{rule: \"!'{new string('a', 1_000)}'.replace('a', self.spec.ports[0].name).contains('b')\"}}";
+        await CreateAsync(Definitions, Definition($"{rule}, {{rule: 'self.?status.size.orValue(0) < 5'}}"));
+        await StoreAsync(Things, $"{{metadata: {{name: a}}, spec: {{ports: [{{name: {new string('a', 100_000)}, port: 1}}]}}}}");
+
+        Assert.Contains("memory limit", await WarningsAsync(HttpMethod.Patch, $"{Things}/a/status", "{status: {size: 1}}"));
+        await FailsAsync(422, "failed rule: self.?status", PatchAsync($"{Things}/a/status", "{status: {size: 5}}"));
+        await FailsAsync(422, "memory limit", PatchAsync($"{Things}/a", "{spec: {size: 1}}"));
+    }
+
+    [Fact]
+    public async Task A_definition_with_too_much_to_compile_is_rejected()
+    {
+        var rules = Enumerable.Repeat($"{{rule: \"self.kind != '{new string('a', 90_000)}'\"}}", 5).ToArray();
+
+        await FailsAsync(422, "have over 400000 characters", PostAsync(Definitions, Definition(string.Join(", ", rules))));
+        await CreateAsync(Definitions, Definition(string.Join(", ", rules[1..])));
+    }
+
+    [Fact]
     public async Task A_rule_in_a_place_where_it_is_not_evaluated_is_rejected()
     {
         var definition = Definition("").Replace("x-kubernetes-validations: []", "allOf: [{x-kubernetes-validations: [{rule: 'false'}]}]");

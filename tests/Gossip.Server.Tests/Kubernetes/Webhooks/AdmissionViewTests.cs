@@ -60,6 +60,37 @@ public sealed class AdmissionViewTests : WebhookTest
     }
 
     [Theory]
+    [InlineData("/spec/volumes/0/projected/defaultMode", "256", 1)]
+    [InlineData("/spec/containers/0/volumeMounts/-", """{"name": "kube-api-access-00000", "mountPath": "/vault"}""", 2)]
+    public async Task A_token_volume_that_a_patch_edits_is_stored_with_its_mounts(string path, string value, int mounts)
+    {
+        var editor = Server.Serve(_ => Allow($$"""[{"op": "add", "path": "{{path}}", "value": {{value}} }]"""));
+        await CreateAsync(Configuration("Mutating", "m", editor, "pods", "CREATE"));
+
+        await CreateAsync($"{Core}/pods", Pod);
+
+        var pod = Assert.Single(Served.Cluster.View().Pods).Template;
+        Assert.Single(pod.Volumes);
+        Assert.Equal(mounts, pod.Containers[0].Mounts.Length);
+    }
+
+    [Fact]
+    public async Task A_Job_keeps_the_labels_of_its_template_when_a_patch_adds_one()
+    {
+        const string Jobs = "/apis/batch/v1/namespaces/default/jobs";
+        var labeller = Server.Serve(_ => Allow("""[{"op": "add", "path": "/metadata/labels/team", "value": "t"}]"""));
+        await CreateAsync(Configuration("Mutating", "m", labeller, "jobs", "CREATE"));
+
+        await CreateAsync(Jobs, """
+            {metadata: {name: j}, spec: {template: {metadata: {labels: {app: a}},
+             spec: {restartPolicy: Never, containers: [{name: main, image: a}]}}}}
+            """);
+
+        var labels = (await OkAsync(Served.GetAsync($"{Jobs}/j")))["metadata"]!["labels"]!;
+        Assert.Equal("a t", $"{labels["app"]} {labels["team"]}");
+    }
+
+    [Theory]
     [InlineData($"{Core}/pods", Pod), InlineData($"{Core}/services", "{metadata: {name: web}, spec: {ports: [{port: 80}]}}")]
     [InlineData($"{Core}/persistentvolumeclaims", "{metadata: {name: web}, spec: {accessModes: [ReadWriteOnce]}}")]
     public async Task An_update_of_a_label_shows_the_same_spec_before_and_after(string path, string body)
