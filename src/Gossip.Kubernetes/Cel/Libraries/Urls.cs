@@ -36,7 +36,8 @@ static class Urls
     static object ToUrl(string text)
     {
         var (located, fragment) = Cut(text, '#');
-        if (IsValid(text) && HasValidEscapes(fragment) && Parse(located, isReference: true) is { } url) return url with { Fragment = fragment };
+        if (IsValid(text) && HasValidEscapes(fragment) && Parse(located, isReference: true) is { } url)
+            return url with { Fragment = fragment };
         var why = HasControl(text) ? "net/url: invalid control character in URL"
             : text.Length == 0 ? "empty url"
             : "invalid URI for request";
@@ -51,7 +52,7 @@ static class Urls
     {
         if (HasControl(text)) return null;
         var colon = text.IndexOf(':');
-        var hasScheme = colon > 0 && char.IsAsciiLetter(text[0]) && Has(text[..colon], "+-.");
+        var hasScheme = colon > 0 && char.IsAsciiLetter(text[0]) && Has(text.AsSpan(0, colon), "+-.");
         if (!hasScheme && !text.StartsWith('/')) return null;
         var scheme = hasScheme ? text[..colon].ToLowerInvariant() : "";
         var (path, query) = Cut(hasScheme ? text[(colon + 1)..] : text, '?');
