@@ -43,7 +43,8 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
 
     string Bridge => FormattableString.Invariant($"gsp{Environment.ProcessId % 100_000}x{number}");
 
-    string Address => FormattableString.Invariant($"10.{100 + Environment.ProcessId % 100}.{Environment.ProcessId / 100 % 25 * 10 + number}.1");
+    string Address =>
+        FormattableString.Invariant($"10.{100 + Environment.ProcessId % 100}.{Environment.ProcessId / 100 % 25 * 10 + number}.1");
 
     public override async Task StartAsync()
     {
