@@ -38,6 +38,12 @@ sealed class EngineDisks(DockerRuntimeOptions options, string root, Engine engin
     /// <summary>Of all disks that pods need, the one that is closest to being low.</summary>
     public DiskRoom MeasureAll() => Tightest(ofEngine.Where(Directory.Exists).Append(root), DiskMeter.RoomOf, disk => disk.Least.Value);
 
+    /// <summary>Whether a disk that has the containers' writable layers is low.</summary>
+    public bool AreLayersLow => ofImages.Where(Directory.Exists).DefaultIfEmpty(root).Any(directory => DiskMeter.RoomOf(directory).IsLow);
+
+    /// <summary>The disk that has the pods' own directories, and so their volumes.</summary>
+    public DiskRoom MeasurePods() => DiskMeter.RoomOf(root);
+
     async Task<EngineVersion> AskAsync(CancellationToken cancel)
     {
         var version = await engine.VersionAsync(cancel).ConfigureAwait(false);

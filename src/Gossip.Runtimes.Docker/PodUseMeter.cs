@@ -15,16 +15,27 @@ sealed class PodUseMeter(
     public async Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel)
     {
         var room = disks.MeasureAll();
-        var sizes = room.IsLow || pods.Values.Any(pod => pod.Launch.Template.Containers.Any(container => container.Limits.Disk.Value > 0))
-            ? await LayersAsync(cancel).ConfigureAwait(false)
-            : [];
+        var ofPods = disks.MeasurePods();
+        var areLayersLow = disks.AreLayersLow;
+        if (ofPods.IsLow && ofPods.Path != room.Path) room = room with { Path = $"{room.Path} and {ofPods.Path}" };
+        var hasLimits = pods.Values.Any(pod => pod.Launch.Template.Containers.Any(container => container.Limits.Disk.Value > 0));
+        var sizes = areLayersLow || hasLimits ? await LayersAsync(cancel).ConfigureAwait(false) : [];
         var used = ImmutableArray.CreateBuilder<PodUse>();
         foreach (var (run, pod) in pods)
         {
             var processes = countsProcesses ? await ProcessesAsync(run, cancel).ConfigureAwait(false) : 0;
-            used.Add(DiskMeter.Measure(run, pod.Folder, pod.Launch.Template, new Bytes(sizes.GetValueOrDefault(pod.Run)), processes));
+            var inLayers = sizes.GetValueOrDefault(pod.Run);
+            var use = DiskMeter.Measure(run, pod.Folder, pod.Launch.Template, new Bytes(inLayers), processes);
+            used.Add(WithElsewhere(use, inLayers, areLayersLow, ofPods.IsLow));
         }
         return new RuntimeUse(room, used.DrainToImmutable());
+    }
+
+    /// <summary>A pod's use is in its writable layers and in its directory, which may be on different disks.</summary>
+    internal static PodUse WithElsewhere(PodUse use, long inLayers, bool areLayersLow, bool isDirectoryLow)
+    {
+        var inDirectory = use.Disk.Value - inLayers;
+        return use with { Elsewhere = new Bytes((areLayersLow ? 0 : inLayers) + (isDirectoryLow ? 0 : inDirectory)) };
     }
 
     /// <summary>What the containers of each pod wrote beside their images; empty while the engine is away.</summary>

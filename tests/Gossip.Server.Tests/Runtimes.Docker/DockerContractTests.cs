@@ -40,7 +40,11 @@ public abstract class DockerContract(EngineFixture fixture) : EngineHostContract
         try
         {
             Assert.True(disks.MeasureImages().IsLow);
-            Assert.True((await Runtime.MeasureAsync(countsProcesses: false, default))!.Disk.IsLow);
+            Assert.True(disks.AreLayersLow);
+            Assert.False(disks.MeasurePods().IsLow);
+            var disk = (await Runtime.MeasureAsync(countsProcesses: false, default))!.Disk;
+            Assert.True(disk.IsLow);
+            Assert.StartsWith(directory, disk.Path);
         }
         finally
         {

@@ -37,7 +37,8 @@ sealed class PressureGauge
     {
         foreach (var (runtime, room) in low)
             yield return string.Create(CultureInfo.InvariantCulture,
-                $"the disk of {runtime} pods is low: {room.Free.Value >> 20} MiB of {room.Size.Value >> 20} free");
+                $"the disk of {runtime} pods is low: {room.Free.Value >> 20} MiB of {room.Size.Value >> 20} free")
+                + (room.Path is null ? "" : $" at {room.Path}");
         if (fewProcesses is { } few)
             yield return string.Create(CultureInfo.InvariantCulture, $"process ids are low: {few.Free} of {few.Most} free");
     }

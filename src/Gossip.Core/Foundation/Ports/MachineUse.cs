@@ -13,7 +13,11 @@ sealed record RuntimeUse(DiskRoom Disk, ImmutableArray<PodUse> Pods);
 /// <summary>What one pod uses.</summary>
 /// <param name="Disk">Its volumes that are no memory, its logs, and what its containers wrote beside their images.</param>
 /// <param name="Volumes">The part of each such volume.</param>
-sealed record PodUse(PodRun Pod, Bytes Disk, ImmutableArray<VolumeUse> Volumes, int Processes);
+sealed record PodUse(PodRun Pod, Bytes Disk, ImmutableArray<VolumeUse> Volumes, int Processes)
+{
+    /// <summary>The part of <see cref="Disk"/> that is on disks that are not low. Evicting the pod for it would not help.</summary>
+    public Bytes Elsewhere { get; init; }
+}
 
 /// <summary>What is in one volume of a pod.</summary>
 readonly record struct VolumeUse(string Volume, Bytes Used);
@@ -24,6 +28,9 @@ readonly record struct VolumeUse(string Volume, Bytes Used);
 readonly record struct DiskRoom(Bytes Free, Bytes Size)
 {
     const long MostLeast = 1L << 30;
+
+    /// <summary>Where it was measured, for messages.</summary>
+    public string? Path { get; init; }
 
     /// <summary>With less left the disk is low: a tenth of it, and no more than a gibibyte.</summary>
     public Bytes Least => new(Math.Min(Size.Value / 10, MostLeast));
