@@ -33,14 +33,20 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     static readonly HashSet<string> Layers =
         new(StringComparer.Ordinal) { "ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "squashfs", "erofs" };
 
-    /// <summary>A machine may have these on file systems of their own. To a container they are like any other part of <c>/</c>.</summary>
+    /// <summary>
+    /// A machine may have these on file systems of their own. To a container they are like any other part of <c>/</c>. Directories of data,
+    /// such as <c>/srv</c>, are not among them: a write to such a disk should fail, and not vanish.
+    /// </summary>
     static readonly string[] SystemFolders =
     [
-        "/bin", "/etc", "/home", "/lib", "/lib64", "/opt", "/sbin", "/srv", "/usr", "/usr/bin", "/usr/lib", "/usr/lib64", "/usr/local",
-        "/usr/sbin", "/usr/share", "/var", "/var/cache", "/var/lib", "/var/log", "/var/tmp",
+        "/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr", "/usr/bin", "/usr/lib", "/usr/lib64", "/usr/local", "/usr/sbin", "/usr/share",
+        "/var",
     ];
 
     readonly JsonArray mounts = [];
+
+    /// <summary>The system folders that are mounts, and can be the lower layer of an overlay.</summary>
+    readonly List<string> system = [];
 
     /// <summary>The system folders that have a writable layer of their own.</summary>
     readonly List<string> layered = [];
@@ -57,7 +63,7 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     /// </summary>
     public JsonArray MakeForTest(string sharedMemory)
     {
-        var machine = MountTable.Read();
+        var machine = ReadMachine();
         var shell = VolumeCalls.RealPath(ContainerShell.ShellPath);
         bool IsNeeded(MountPoint mount) => IsSystem(mount) || HiddenPaths.Below(shell, mount.Path) is not null;
         AddMachine(machine.RemoveAll(mount => !IsNeeded(mount)), new HiddenPaths(hiddenPaths, machine));
@@ -71,7 +77,7 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     public JsonArray Make(PodLaunch launch, ContainerSpec spec, PodVolumes volumes, string ip, string sharedMemory)
     {
         if (spec.Security.RunAsUser is { } user and not 0) VolumeCalls.ChangeOwner(folder.WorkPath, user, spec.Security.RunAsGroup ?? 0);
-        var machine = MountTable.Read();
+        var machine = ReadMachine();
         var hidden = new HiddenPaths(hiddenPaths, machine);
         AddMachine(machine, hidden);
         WriteNames(launch, ip);
@@ -125,18 +131,44 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
                 Add("gossip", mount.Path, "tmpfs", "mode=755,size=1m");
     }
 
-    static bool IsShown(MountPoint mount) => Kept.Contains(mount.Type) || IsSystem(mount);
+    bool IsShown(MountPoint mount) => Kept.Contains(mount.Type) || IsSystem(mount);
 
-    /// <summary>Systems with a read-only image, such as Flatcar and Fedora CoreOS, have overlays at these places.</summary>
-    static bool IsSystem(MountPoint mount) =>
-        SystemFolders.Contains(mount.Path) && (Layers.Contains(mount.Type) || mount.Type is "overlay" or "tmpfs" or "zfs");
+    bool IsSystem(MountPoint mount) => system.Contains(mount.Path);
+
+    ImmutableArray<MountPoint> ReadMachine()
+    {
+        var machine = MountTable.ReadUncovered();
+        foreach (var mount in machine)
+            if (SystemFolders.Contains(mount.Path) && CanBeLayer(mount)) system.Add(mount.Path);
+        return machine;
+    }
+
+    /// <summary>Systems with a read-only image, such as Flatcar and Fedora CoreOS, have overlays at system folders.</summary>
+    bool CanBeLayer(MountPoint mount)
+    {
+        if (mount.Type is not ("overlay" or "zfs")) return Layers.Contains(mount.Type) || mount.Type == "tmpfs";
+        try
+        {
+            // Only a try shows it: the kernel stacks no more than two overlays, and ZFS depends on its version.
+            VolumeCalls.MountOverlay(layer.Root, $"lowerdir={mount.Path}:{layer.Empty}");
+            VolumeCalls.Unmount(layer.Root);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Like <c>/</c>, it gets a layer in memory, which takes the container's writes and the mount points of its volumes.</summary>
     void AddSystemFolder(MountPoint mount, HiddenPaths hidden)
     {
         var upper = FormattableString.Invariant($"{layer.Upper}-{layered.Count}");
         var work = FormattableString.Invariant($"{layer.Work}-{layered.Count}");
-        VolumeCalls.MakeFolder(upper, (int)new DirectoryInfo(mount.Path).UnixFileMode);
+        // The root of an overlay has the owner and mode of its upper layer.
+        using var original = OpenFile.At(mount.Path);
+        VolumeCalls.MakeFolder(upper, (int)original.Mode);
+        VolumeCalls.ChangeOwner(upper, original.User, original.Group);
         OwnerOnly.CreateFolder(work);
         Add("overlay", mount.Path, "overlay", $"lowerdir={mount.Path},upperdir={upper},workdir={work}");
         Hide(hidden.SeenAt(mount));

@@ -18,6 +18,29 @@ static class MountTable
     /// <summary>In the order in which they were mounted.</summary>
     public static ImmutableArray<MountPoint> Read() => Parse(File.ReadAllText(Table));
 
+    /// <summary>Without the mounts that no path leads to, because another is mounted on them or on a directory above them.</summary>
+    public static ImmutableArray<MountPoint> ReadUncovered() => Parse(WithoutCovered(File.ReadAllText(Table)));
+
+    /// <remarks>The order of the lines does not show what covers what, because mounts can be moved. Their parents do.</remarks>
+    static string WithoutCovered(string text)
+    {
+        const int Id = 0, Parent = 1, Target = 4;
+        var lines = text.Split('\n').Select(line => line.Split(' ')).Where(fields => fields.Length > Target).ToList();
+        Dictionary<string, string[]> byId = new(StringComparer.Ordinal);
+        foreach (var fields in lines) byId[fields[Id]] = fields;
+        var places = lines.Select(fields => $"{fields[Parent]} {fields[Target]}").ToHashSet(StringComparer.Ordinal);
+        // A mount on / covers nothing, because paths start at the root that the process already has.
+        bool HasMountAt(string parent, string path) => path != "/" && places.Contains($"{parent} {path}");
+        bool IsReached(string[] mount)
+        {
+            for (var above = Path.GetDirectoryName(mount[Target]); above is not null; above = Path.GetDirectoryName(above))
+                if (HasMountAt(mount[Parent], above)) return false;
+            return mount[Target] == "/" || !byId.TryGetValue(mount[Parent], out var parent) || IsReached(parent);
+        }
+        var uncovered = lines.Where(mount => IsReached(mount) && !HasMountAt(mount[Id], mount[Target]));
+        return string.Join('\n', uncovered.Select(fields => string.Join(' ', fields)));
+    }
+
     /// <param name="text">Lines of proc(5): number, parent, device, root, path, options, optional fields, <c>-</c>, type, source, …</param>
     public static ImmutableArray<MountPoint> Parse(string text)
     {

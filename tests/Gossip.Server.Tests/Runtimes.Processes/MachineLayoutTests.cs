@@ -70,6 +70,34 @@ public sealed class MachineLayoutTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_system_directory_keeps_its_owner_and_mounts_of_data_are_not_system_directories()
+    {
+        const string Mounts = """
+            mount -t tmpfs -o mode=750,uid=1000,gid=1001 none /var
+            mkdir /var/tmp; mount -t tmpfs none /var/tmp; touch /var/tmp/of-the-machine
+
+            """;
+        var launch = IsolatedPod.Of("stat -c '%u %g %a' /var; test -e /var/tmp/of-the-machine || echo hidden; echo end");
+
+        Assert.Equal("1000 1001 750\nhidden\nend\n", await RunPodAsync(Mounts, launch));
+    }
+
+    [Fact]
+    public async Task A_pod_starts_beside_mounts_that_are_covered_or_cannot_be_a_layer()
+    {
+        const string Unusable = """
+            mkdir $0/layers; mount -t tmpfs none $0/layers; cd $0/layers; mkdir a b first
+            mount -t overlay -o lowerdir=/usr/local:a none first; mount -t overlay -o lowerdir=first:b none /usr/local
+            mount --bind /var/log /var/log; mount -t tmpfs none /var; mount -t tmpfs none /var; touch /var/on-top; cd /
+
+            """;
+
+        Assert.Equal(["ok", "ok"], await SelfTestsAsync(Unusable));
+        Directory.Delete($"{data.FullName}/layers");
+        Assert.Equal("on-top\nend\n", await RunPodAsync(Unusable, IsolatedPod.Of("ls /var; echo end")));
+    }
+
+    [Fact]
     public async Task A_pod_starts_though_the_machines_resolv_conf_leads_nowhere()
     {
         const string Dangling = """
