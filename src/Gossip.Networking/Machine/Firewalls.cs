@@ -25,7 +25,7 @@ sealed partial class Firewalls
     sealed record Chain(string Table, string Name, bool IsInput, bool DropsByDefault);
 
     /// <summary>Changes whenever the rules do.</summary>
-    public string Text => iptables + string.Concat(tables.Values.Select(table => table.Json));
+    public string Text => iptables + string.Concat(tables.Values.Select(table => table.Fingerprint));
 
     /// <summary>Whether any rule or policy drops or rejects packets.</summary>
     public bool MayBlock => Blocking().IsMatch(iptables) || tables.Values.Any(table => table.MayBlock);

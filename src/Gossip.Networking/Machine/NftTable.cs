@@ -9,13 +9,19 @@ sealed class NftTable
 {
     readonly List<JsonNode> entries;
 
+    /// <summary>The named sets of ports, with their elements.</summary>
+    readonly List<JsonNode> portSets = [];
+
     public NftTable(string json)
     {
-        Json = json;
         entries = Parse(json);
+        // Named counters and quotas are listed with their values, even by nft -s.
+        var deciding = entries.Where(entry => (entry["table"] ?? entry["chain"] ?? entry["rule"]) is not null);
+        Fingerprint = entries.Count == 0 ? json : string.Concat(deciding.Select(entry => entry.ToJsonString()));
     }
 
-    public string Json { get; }
+    /// <summary>Changes with the chains and rules, but not with traffic.</summary>
+    public string Fingerprint { get; }
 
     /// <summary>Whether a rule or policy drops or rejects packets. A table that cannot be read may do so.</summary>
     public bool MayBlock => entries.Count == 0 || entries.Exists(entry => Is(entry["chain"]?["policy"], "drop")) || Parts.Any(part =>
@@ -29,9 +35,16 @@ sealed class NftTable
 
     public static async Task<NftTable> ReadAsync(SystemTool nft, string family, string name)
     {
-        // Without counters and the elements of sets, which keep changing.
+        // The elements of sets are left out, because a list of banned addresses can be huge.
         var (json, _) = await nft.RunAsync(["-j", "-s", "-t", "list", "table", family, name]).ConfigureAwait(false);
-        return new NftTable(json);
+        var table = new NftTable(json);
+        foreach (var entry in table.entries)
+        {
+            if (entry["set"] is not { } set || !Is(set["type"], "inet_service")) continue;
+            var (listed, _) = await nft.RunAsync(["-j", "list", "set", family, name, $"{set["name"]}"]).ConfigureAwait(false);
+            table.portSets.AddRange(Parse(listed).Select(one => one["set"]).OfType<JsonNode>());
+        }
+        return table;
     }
 
     /// <summary>Whether a rule matches exactly this range of addresses.</summary>
@@ -42,16 +55,19 @@ sealed class NftTable
     public bool TestsMark(int bit) =>
         Parts.Any(part => part["&"] is JsonArray and [JsonObject left, var mask] && Is(left["meta"]?["key"], "mark") && Covers(mask, bit));
 
-    /// <summary>Whether a rule accepts the port, alone, in a list or in a range.</summary>
+    /// <summary>Whether a rule accepts the port, alone, in a set or in a range.</summary>
     public bool Accepts(int port, string protocol) => Rules.Any(rule =>
     {
         List<JsonObject> statements = [.. rule.OfType<JsonObject>()];
         var matches = statements.Select(statement => statement["match"]).OfType<JsonObject>()
             .Where(match => Is(match["op"], "==") || Is(match["op"], "in")).ToList();
         return statements.Exists(statement => statement.ContainsKey("accept"))
-            && matches.Exists(match => IsPortOf(match["left"] as JsonObject, protocol) && Covers(match["right"], port))
+            && matches.Exists(match => IsPortOf(match["left"] as JsonObject, protocol) && Covers(Resolve(match["right"]), port))
             && !matches.Exists(match => ExcludesProtocol(match, protocol));
     });
+
+    /// <summary>The elements of the set that <c>@name</c> means; any other value stands for itself.</summary>
+    JsonNode? Resolve(JsonNode? value) => portSets.Find(set => Is(value, $"@{set["name"]}"))?["elem"] ?? value;
 
     /// <summary>The protocol <c>th</c> is any transport header.</summary>
     static bool IsPortOf(JsonObject? left, string protocol) =>
@@ -65,8 +81,8 @@ sealed class NftTable
         ? NumberOf(ends[0]) <= number && number <= NumberOf(ends[1])
         : NumberOf(one) == number);
 
-    /// <summary>Of an anonymous set; any other value stands for itself. An element with a comment is wrapped.</summary>
-    static IEnumerable<JsonNode?> Elements(JsonNode? value) => (value as JsonObject)?["set"] is JsonArray set
+    /// <summary>Of a set; any other value stands for itself. An element with a comment is wrapped.</summary>
+    static IEnumerable<JsonNode?> Elements(JsonNode? value) => ((value as JsonObject)?["set"] ?? value) is JsonArray set
         ? set.Select(one => (one as JsonObject)?["elem"]?["val"] ?? one)
         : [value];
 

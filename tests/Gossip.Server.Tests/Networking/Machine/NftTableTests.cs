@@ -42,14 +42,50 @@ public sealed class NftTableTests
     [Fact]
     public void A_table_that_cannot_be_read_may_block() => Assert.True(new NftTable("").MayBlock);
 
-    static async Task<NftTable> ListAsync(string rules)
+    [Fact]
+    public async Task A_port_in_a_named_set_is_open()
+    {
+        var table = await ListAsync(
+            "tcp dport @open accept",
+            "set open { type inet_service; flags interval; elements = { 22, 7000-8000 }; }; "
+            + "set unused { type inet_service; elements = { 80 }; };");
+
+        Assert.Equal((true, true, false), (table.Accepts(22, "tcp"), table.Accepts(7373, "tcp"), table.Accepts(80, "tcp")));
+    }
+
+    [Fact]
+    public async Task The_fingerprint_changes_with_rules_and_not_with_traffic()
+    {
+        static async Task<string> FingerprintAsync(int bytes, string verdict) => (await ListAsync(
+            $"counter name c; quota name q; counter packets 1 bytes {bytes}; quota 10 mbytes used {bytes} bytes {verdict}",
+            $"counter c {{ packets 1 bytes {bytes}; }}; quota q {{ 10 mbytes used {bytes} bytes; }};")).Fingerprint;
+
+        var first = await FingerprintAsync(100, "accept");
+
+        Assert.Equal(first, await FingerprintAsync(200, "accept"));
+        Assert.NotEqual(first, await FingerprintAsync(100, "drop"));
+    }
+
+    static async Task<NftTable> ListAsync(string rules, string objects = "")
     {
         var nft = SystemTool.Find("nft");
         Assert.SkipUnless(nft is not null && Environment.IsPrivilegedProcess, "needs root and nft");
-        var start = new ProcessStartInfo("unshare", ["--net", "sh", "-c", "$0 -f - && $0 -j -s -t list table inet wall", nft.Program]);
-        var table = $"table inet wall {{ chain in {{ type filter hook input priority 0; {rules}; }}; }}";
-        var listed = await ProgramRunner.RunAsync(start, TestTimeout.Hang, table);
-        Assert.Equal("", listed.Problem);
-        return new NftTable(listed.Output);
+        var directory = Directory.CreateTempSubdirectory("gossip-nft-").FullName;
+        try
+        {
+            var table = $"table inet wall {{ {objects} chain in {{ type filter hook input priority 0; {rules}; }}; }}";
+            await File.WriteAllTextAsync($"{directory}/rules", table);
+            var script = $"#!/bin/sh\nexec unshare --net sh -c '$0 -f {directory}/rules && $0 \"$@\"' {nft.Program} \"$@\"\n";
+            // A file that this process has had open for writing may be busy when it is executed.
+            var writer = new ProcessStartInfo("sh", ["-c", "cat >$0; chmod +x $0", $"{directory}/nft"]);
+            await ProgramRunner.RunAsync(writer, TestTimeout.Hang, script);
+            var isolated = new SystemTool($"{directory}/nft");
+            Assert.Equal("", (await isolated.RunAsync(["list", "tables"])).Problem);
+            return await NftTable.ReadAsync(isolated, "inet", "wall");
+        }
+        finally
+        {
+            Directory.Delete(directory, recursive: true);
+        }
     }
 }
