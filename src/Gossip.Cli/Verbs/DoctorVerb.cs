@@ -25,12 +25,14 @@ static class DoctorVerb
         };
         var json = ServerOption.Json();
         var command = new Command("doctor", """
-            Check this machine, or a data directory, without changing it.
+            Check this machine, or a data directory.
 
             Checks the container engine, runc, cgroups, kernel features, forwarding,
             the firewall, address ranges, ports, the clock, free disk space, restic and
             your login, and prints a fix for each problem. It uses the options of the
             installed node, or else the defaults of 'gossip init'.
+            It changes nothing, except that in a container on cgroup v2 it moves the
+            root cgroup's processes into the group 'init', as a node does.
             Exit code: 1 if there is an error, else 0.
             It also shows the version of .NET that this executable runs on, which pods
             the cluster moves by itself, replicas that needlessly share one node, and
