@@ -195,9 +195,10 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
     }
 
     static Process Start(string program, params IEnumerable<string> arguments) =>
-        Process.Start(new ProcessStartInfo(program, arguments)
+        Process.Start(new ProcessStartInfo(InstalledPrograms.Find(program) ?? program, arguments)
         {
             RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            Environment = { ["PATH"] = InstalledPrograms.SearchPath },
         })!;
 
     static async Task RunAsync(string program, params IEnumerable<string> arguments)

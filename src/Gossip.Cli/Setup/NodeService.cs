@@ -98,8 +98,9 @@ sealed class NodeService(NodePaths paths, InstalledNode node)
         OwnerOnly.CreateFolder(Path.GetDirectoryName(paths.Log)!);
         OwnerOnly.Open(paths.Log, FileMode.Append, FileAccess.Write, FileShare.ReadWrite).Dispose();
         var self = SelfProcess.With(["run", .. node.Words(paths)]);
+        var setsid = InstalledPrograms.Find("setsid") ?? "setsid"; // The node keeps the user's PATH, which pods inherit.
         var start = new ProcessStartInfo(
-            "/bin/sh", ["-c", """exec setsid "$@" </dev/null >>"$0" 2>&1""", paths.Log, self.FileName, .. self.ArgumentList])
+            "/bin/sh", ["-c", """exec "$@" </dev/null >>"$0" 2>&1""", paths.Log, setsid, self.FileName, .. self.ArgumentList])
         {
             WorkingDirectory = "/",
         };

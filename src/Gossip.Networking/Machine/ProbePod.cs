@@ -96,6 +96,7 @@ sealed class ProbePod : IAsyncDisposable
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
+                Environment = { ["PATH"] = InstalledPrograms.SearchPath },
             })!;
         }
         catch (Win32Exception failed)

@@ -15,7 +15,7 @@ static class Freezer
     /// <summary>It fails if the time ran out, or if somebody else thawed one: the copy is then not of one instant.</summary>
     const string Script = """
         trap '' HUP INT TERM PIPE
-        PATH=$PATH:/usr/sbin:/sbin; limit=$1; shift
+        limit=$1; shift
         frozen=0; code=0
         for mount; do fsfreeze --freeze "$mount" || { code=1; break; }; frozen=$((frozen + 1)); done
         if [ $code = 0 ]; then echo frozen; timeout --foreground -s KILL "$limit" cat >/dev/null || code=1; fi
@@ -77,6 +77,7 @@ static class Freezer
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
+                Environment = { ["PATH"] = InstalledPrograms.SearchPath },
             });
         }
         catch (Win32Exception unstarted)

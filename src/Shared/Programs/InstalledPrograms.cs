@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Gossip;
 
 /// <summary>
@@ -12,6 +14,17 @@ static class InstalledPrograms
 
     /// <summary>The PATH for a shell or another program that runs programs for us.</summary>
     public static string SearchPath => string.Join(Path.PathSeparator, Directories(Environment.GetEnvironmentVariable("PATH")));
+
+    /// <summary>Replaces an inherited PATH with <see cref="SearchPath"/>. One that was set for the program stays.</summary>
+    public static ProcessStartInfo WithSearchPath(ProcessStartInfo start) =>
+        WithSearchPath(start, Environment.GetEnvironmentVariable("PATH"));
+
+    internal static ProcessStartInfo WithSearchPath(ProcessStartInfo start, string? inherited)
+    {
+        start.Environment.TryGetValue("PATH", out var path);
+        if (!OperatingSystem.IsWindows() && path == inherited) start.Environment["PATH"] = string.Join(':', Directories(inherited));
+        return start;
+    }
 
     /// <summary>The full path; null if the program is not installed.</summary>
     public static string? Find(string program) => Find(program, Environment.GetEnvironmentVariable("PATH"));

@@ -80,7 +80,7 @@ static class ProgramRunner
         start.RedirectStandardInput = write is not null;
         start.RedirectStandardOutput = read is not null;
         start.RedirectStandardError = readErrors is not null;
-        using var process = ChildProcess.Start(start);
+        using var process = ChildProcess.Start(InstalledPrograms.WithSearchPath(start));
         using var exited = new CancellationTokenSource();
         var input = write is null ? Task.CompletedTask : FeedAsync(process, write);
         var grace = ProgramOutput.DefaultGrace;

@@ -48,5 +48,20 @@ public sealed class InstalledProgramsTests : IDisposable
         Assert.Equal("made-up is not installed, or not on the PATH", absent.Message);
     }
 
+    [Theory]
+    [InlineData(".:/usr/bin", ".:/usr/bin", "/usr/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin:/bin")]
+    [InlineData("", "", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")]
+    [InlineData("/usr/bin", "/its/own", "/its/own")]
+    public void A_helper_gets_the_search_path_unless_it_has_its_own(string inherited, string given, string expected)
+    {
+        var start = new ProcessStartInfo("true") { Environment = { ["PATH"] = given } };
+
+        Assert.Equal(expected, InstalledPrograms.WithSearchPath(start, inherited).Environment["PATH"]);
+    }
+
+    [Fact]
+    public async Task A_helper_searches_where_the_node_does() =>
+        Assert.Equal(InstalledPrograms.SearchPath, (await ProgramRunner.RunAsync(new("printenv", "PATH"), TestTimeout.Hang)).Output.Trim());
+
     static string Install(string directory, string name) => File.CreateSymbolicLink($"{directory}/{name}", "/bin/true").FullName;
 }
