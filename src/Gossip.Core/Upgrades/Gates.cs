@@ -25,7 +25,7 @@ static class Gates
     /// <summary>A node of 0.6.0 would report a request about a replica's last log as malformed.</summary>
     public static bool KeepsLastLogs(string release) => ReadsQueueViews(release);
 
-    /// <summary>A node of 0.6.0 would show a compressed field as null, and remove it at its next write of the object.</summary>
+    /// <summary>A node of 0.6.0 would show a compressed field as null.</summary>
     public static bool ReadsCompressedObjects(string release) => ReadsQueueViews(release);
 
     /// <summary>A node of 0.6.0 uses the state of shards under the count that it declares, and stores none.</summary>

@@ -67,7 +67,7 @@ sealed record Submission(
         var (path, kind) = (write.Path, write.Path.Kind);
         if (write.DryRun is not ("" or "All"))
             return (null, Statuses.InvalidOptions("CreateOptions", "dryRun", $"is '{write.DryRun}': must be All"));
-        var (set, refused) = Parse(body.Span, path);
+        var (set, refused) = Parse(body.Span, path, out var isNameGenerated);
         if (set is null) return (null, refused);
         (var warnings, refused) = Unknown(set, write.FieldValidation, madeOf);
         if (set.Faults.Any(fault => fault.Rule == TypesRule)) refused = Statuses.Invalid(kind, set.Manifests[0].Name, set.Faults);
@@ -84,8 +84,9 @@ sealed record Submission(
             madeOf ??= (await node.FindAsync(kind, path.Namespace, path.Name, ct))?.Shown.Parse();
             if (madeOf is null) return (null, Statuses.NotFound(kind, path.Name));
         }
-        if (isIntercepted && await WriteAdmission.MutateAsync(request, set.Manifests[0].Root, madeOf, node, ct) is { } mutated)
-            (set, refused) = Parse(JsonBytes.Of(mutated), path);
+        var root = set.Manifests[0].Root;
+        if (isIntercepted && await WriteAdmission.MutateAsync(request, root, madeOf, isNameGenerated, node, ct) is { } mutated)
+            (set, refused) = Parse(JsonBytes.Of(mutated), path, out _);
         if (set is null) return (null, refused);
         var manifest = set.Manifests[0];
         List<ManifestFault> faults = [.. IdleTimeoutRule.Ratchet(set.Faults, manifest.Root, madeOf)];
@@ -107,32 +108,38 @@ sealed record Submission(
         CustomKind kind, AdmissionRequest request, JsonObject? old, ClusterAccess node, CancellationToken ct)
     {
         var normal = kind.Normalize(Root);
-        var now = await Deadline.RunAsync(meter => new SchemaMismatches(kind, normal, meter), ct);
-        if (now.IsEmpty) return [];
-        if (request.Operation == Operation.Update)
-            old ??= (await node.FindAsync(kind, Name.Namespace, Name.Name, ct))?.Shown.Parse()
+        var faults = await CheckAsync();
+        // Most updates are valid as a whole, and need no stored object here.
+        if (faults.Count > 0 && old is null && request.Operation == Operation.Update)
+        {
+            old = (await node.FindAsync(kind, Name.Namespace, Name.Name, ct))?.Shown.Parse()
                 ?? throw new RequestRejected(Statuses.NotFound(kind, Name.Name));
-        var before = old is null ? null : await Deadline.RunAsync(meter => new SchemaMismatches(kind, old, meter), ct);
-        var faults = now.Faults(Manifest, before);
+            faults = await CheckAsync();
+        }
+        if (faults.Count == 0) return faults;
         if (node.Admission.Requester is not { } requester || !requester.MaySkipRulesOf(kind, request.Cluster)) return faults;
         foreach (var fault in faults)
             requester.Warn($"{Requester.NotEnforced}{kind.Kind} {Name.Name} is invalid: {fault.Field}: {fault.Message}");
         return [];
+
+        ValueTask<List<ManifestFault>> CheckAsync() =>
+            Deadline.RunAsync(meter => SchemaMismatches.Of(kind, Manifest, normal, old, meter), ct);
     }
 
     /// <summary>The same write of another document, which webhooks made of this one.</summary>
     /// <exception cref="RequestRejected">It is not valid.</exception>
     public Submission With(JsonObject root)
     {
-        var (set, refused) = Parse(JsonBytes.Of(root), new ResourcePath(Kind, Name.Namespace, Name.Name, ""));
+        var (set, refused) = Parse(JsonBytes.Of(root), new ResourcePath(Kind, Name.Namespace, Name.Name, ""), out _);
         return set is not null && IdleTimeoutRule.Ratchet(set.Faults, root, Root) is []
             ? this with { Manifest = set.Manifests[0] }
             : throw new RequestRejected(refused ?? Statuses.Invalid(Kind, Name.Name, set!.Faults));
     }
 
     /// <summary>One object of the path's kind with its faults, or the answer if the body is not that.</summary>
-    static (ManifestSet? Set, ApiAnswer? Refused) Parse(ReadOnlySpan<byte> body, ResourcePath path)
+    static (ManifestSet? Set, ApiAnswer? Refused) Parse(ReadOnlySpan<byte> body, ResourcePath path, out bool isNameGenerated)
     {
+        isNameGenerated = false;
         var (kind, set) = (path.Kind, ManifestReader.Read("request body", body));
         if (!set.Faults.IsEmpty) return (null, Statuses.Invalid(null, "", set.Faults));
         if (set.Manifests is not [var manifest])
@@ -143,6 +150,7 @@ sealed record Submission(
         if (manifest.Kind != kind.Kind || manifest.ApiVersion != kind.ApiVersion)
             return (null, Statuses.WrongKind(manifest.Kind, manifest.ApiVersion, $"a {kind.Kind}", kind.ApiVersion));
         if (root["metadata"] is null) root["metadata"] = new JsonObject();
+        isNameGenerated = path.Name.Length == 0 && root.Below("metadata", "name").AsText().Length == 0;
         if (root["metadata"] is JsonObject metadata && Complete(metadata, path) is { } problem) return (null, Statuses.BadRequest(problem));
         // Only a write to its subresource sets the status, so only that is judged by it.
         if (kind.StatusIs == StatusRole.WrittenApart && path.Subresource.Length == 0) root.Remove(ManifestMapper.Status);

@@ -76,9 +76,12 @@ static class StructuralSchema
     }
 
     /// <summary>What is wrong: where, and what.</summary>
+    /// <param name="old">The stored value, whose faults do not count again; null if there is none.</param>
     /// <exception cref="LimitExceededException"/>
-    public static IEnumerable<(string Field, string Message)> Check(JsonNode? value, JsonObject schema, Meter meter, string path = "")
+    public static IEnumerable<(string Field, string Message)> Check(
+        JsonNode? value, JsonNode? old, JsonObject schema, Meter meter, string path = "")
     {
+        if (old is not null && JsonNode.DeepEquals(value, old)) yield break;
         if (meter.IsExceeded()) throw new LimitExceededException();
         if (value is null)
         {
@@ -94,7 +97,7 @@ static class StructuralSchema
             yield return (path, $"{Short(value)} is not one of {string.Join(", ", allowed.Select(one => one?.ToJsonString() ?? "null"))}");
         foreach (var problem in CheckBounds(value, schema)) yield return (path, problem);
         if (CheckPattern(value, schema, meter) is { } mismatch) yield return (path, mismatch);
-        foreach (var (field, message) in CheckParts(value, schema, meter, path)) yield return (field, message);
+        foreach (var (field, message) in CheckParts(value, old, schema, meter, path)) yield return (field, message);
         foreach (var problem in CheckChoices(value, schema, meter)) yield return (path, problem);
     }
 
@@ -110,27 +113,36 @@ static class StructuralSchema
         _ => [],
     };
 
-    static IEnumerable<(string Field, string Message)> CheckParts(JsonNode value, JsonObject schema, Meter meter, string path)
+    static IEnumerable<(string Field, string Message)> CheckParts(
+        JsonNode value, JsonNode? old, JsonObject schema, Meter meter, string path)
     {
-        if (value is JsonArray items && schema["items"] is JsonObject of)
-            return items.SelectMany((item, at) => Check(item, of, meter, $"{path}[{at}]")).Concat(Duplicates(items, schema, path));
+        if (value is JsonArray items) return CheckItems(items, old as JsonArray ?? [], schema, meter, path);
         if (value is not JsonObject fields) return [];
-        var missing = (schema["required"] as JsonArray ?? []).Select(name => name.AsText()).Where(name => !fields.ContainsKey(name));
+        var missing = (schema["required"] as JsonArray ?? []).Select(name => name.AsText())
+            .Where(name => !fields.ContainsKey(name) && (old as JsonObject)?.ContainsKey(name) != false);
         return missing.Select(name => (PathOf(path, name), "is missing"))
             .Concat(fields.Where(field => Of(schema, field.Key) is not null)
-                .SelectMany(field => Check(field.Value, Of(schema, field.Key)!, meter, PathOf(path, field.Key))));
+                .SelectMany(field => Check(field.Value, old.Below(field.Key), Of(schema, field.Key)!, meter, PathOf(path, field.Key))));
     }
 
-    static IEnumerable<(string Field, string Message)> Duplicates(JsonArray items, JsonObject schema, string path)
+    /// <summary>An item of a set or a map list is compared with the old one of its key, and any other with the one in its place.</summary>
+    static IEnumerable<(string Field, string Message)> CheckItems(
+        JsonArray items, JsonArray old, JsonObject schema, Meter meter, string path)
     {
-        if (schema["x-kubernetes-list-type"].AsText() is not ("set" or "map")) yield break;
-        if (items.Count < 2) yield break;
-        HashSet<string> keys = [.. MapKeys(schema)], seen = [];
-        foreach (var (at, item) in items.Index())
+        var hasKeys = schema["x-kubernetes-list-type"].AsText() is "set" or "map";
+        HashSet<string> keys = hasKeys ? [.. MapKeys(schema)] : [], seen = [];
+        var oldByKey = hasKeys && old.Count > 0 ? old.ToLookup(Identity) : null;
+        for (var at = 0; at < items.Count; at++)
         {
-            var key = keys.Count == 0 ? item?.ToJsonString() : KeyOf(item, keys);
-            if (key is not null && !seen.Add(key)) yield return ($"{path}[{at}]", $"Duplicate value: {Short(key)}");
+            var key = hasKeys ? Identity(items[at]) : "";
+            var before = hasKeys ? oldByKey?[key].FirstOrDefault() : old.ElementAtOrDefault(at);
+            if (schema["items"] is JsonObject of)
+                foreach (var fault in Check(items[at], before, of, meter, $"{path}[{at}]")) yield return fault;
+            var isNewDuplicate = hasKeys && !seen.Add(key) && (oldByKey?[key].Count() ?? 0) < 2;
+            if (isNewDuplicate) yield return ($"{path}[{at}]", $"Duplicate value: {Short(key)}");
         }
+
+        string Identity(JsonNode? item) => keys.Count == 0 ? item?.ToJsonString() ?? "null" : KeyOf(item, keys);
     }
 
     static IEnumerable<string> CheckBounds(JsonNode value, JsonObject schema)
@@ -173,7 +185,7 @@ static class StructuralSchema
     static IEnumerable<string> CheckChoices(JsonNode value, JsonObject schema, Meter meter)
     {
         int Fitting(string choice) => (schema[choice] as JsonArray ?? []).OfType<JsonObject>().Count(Fits);
-        bool Fits(JsonObject choice) => !Check(value, choice, meter).Any();
+        bool Fits(JsonObject choice) => !Check(value, null, choice, meter).Any();
         if (schema["allOf"] is JsonArray all && Fitting("allOf") < all.Count) yield return "does not match every schema in allOf";
         if (schema["anyOf"] is JsonArray && !IsTrue(schema[IntOrString]) && Fitting("anyOf") == 0)
             yield return "matches no schema in anyOf";

@@ -60,7 +60,6 @@ sealed record AdmissionRequest(ClusterIndex Cluster, Operation Operation, Served
             ["resource"] = ResourceJson(),
             ["requestKind"] = original.KindJson(),
             ["requestResource"] = original.ResourceJson(),
-            ["name"] = Name.Name,
             ["operation"] = Verb,
             ["userInfo"] = caller.ToUserInfo(),
             ["object"] = Object?.DeepClone(),
@@ -70,6 +69,7 @@ sealed record AdmissionRequest(ClusterIndex Cluster, Operation Operation, Served
                 ? null
                 : new JsonObject { ["kind"] = $"{Operation}Options", ["apiVersion"] = "meta.k8s.io/v1" },
         };
+        if (Name.Name.Length > 0) json["name"] = Name.Name;
         if (DryRun && json["options"] is { } options) options["dryRun"] = new JsonArray("All");
         if (Kind.Namespaced || Kind is NamespaceKind) json["namespace"] = Kind.Namespaced ? Name.Namespace : Name.Name;
         if (Subresource.Length > 0) (json["subResource"], json["requestSubResource"]) = (Subresource, Subresource);

@@ -12,14 +12,25 @@ static class WriteAdmission
 {
     /// <summary>Null if no webhook changed the document.</summary>
     /// <param name="old">Null for a create.</param>
+    /// <param name="isNameGenerated">Kubernetes generates a name after mutation, so webhooks must not see it.</param>
     public static async Task<JsonObject?> MutateAsync(
-        AdmissionRequest request, JsonObject root, JsonObject? old, ClusterAccess node, CancellationToken ct)
+        AdmissionRequest request, JsonObject root, JsonObject? old, bool isNameGenerated, ClusterAccess node, CancellationToken ct)
     {
         var shown = request.Kind.AsShown(root);
         if (old is not null) KeepServerFields(shown, old, request);
+        var name = request.Name.Name;
+        if (isNameGenerated)
+        {
+            shown = (JsonObject)shown.DeepClone();
+            (shown["metadata"] as JsonObject)?.Remove("name");
+            request = request with { Name = request.Name with { Name = "" } };
+        }
         request = WithObjects(request, shown, old);
         var mutated = (await node.Admission.MutateAsync(request, ct))!;
         if (mutated == request.Object) return null;
+        // What was derived from the generated name stays right, unless a webhook asks for another.
+        var hasSamePrefix = JsonNode.DeepEquals(mutated.Below("metadata", "generateName"), root.Below("metadata", "generateName"));
+        if (isNameGenerated && hasSamePrefix && mutated["metadata"] is JsonObject metadata) metadata["name"] ??= name;
         if (request.Kind is PodKind) Defaults.KeepAccountUnnamed(mutated["spec"], root["spec"]);
         if (!IsScale(request)) return mutated;
         var (scaled, refused) = Scales.Scaled(root, mutated, request.Kind.Scale!.Replicas, isPatch: true);

@@ -77,8 +77,14 @@ static class PackedData
     public static IEnumerable<ObjectField> Unpack(ObjectKind kind, Row row) => !HasPackedCell(row) ? [] :
         from cell in row.Cells
         let path = Fields.FieldOfPacked(cell.Field)
-        where path is not null && !cell.IsNull && row[path]?.Value.Span.SequenceEqual("null"u8) == true
+        where path is not null && !cell.IsNull && row[path] is { } own && StandsForPacked(kind, own)
         select new ObjectField(path, kind.HasData ? ToJson(cell.Value.Span, kind.IsBase64(path)) : Decompress(cell.Value));
+
+    /// <summary>
+    /// A node of 0.6.0 shows a compressed field as null, and so removes that cell at its next write. A write that means to remove the field
+    /// removes both cells.
+    /// </summary>
+    static bool StandsForPacked(ObjectKind kind, in Cell own) => own.Value.Span.SequenceEqual("null"u8) || own.IsNull && Compresses(kind);
 
     /// <summary>The core copies the fields of other kinds into further cells, as it does a workload's template.</summary>
     static bool Compresses(ObjectKind kind) => kind is { Role: KindRole.Kept, HasData: false };

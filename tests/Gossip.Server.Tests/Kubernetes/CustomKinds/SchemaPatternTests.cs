@@ -43,6 +43,20 @@ public sealed class SchemaPatternTests : ExpressionTest
         await FailsAsync(422, "cannot be checked against its schema", PostAsync(Things, Thing("b")));
     }
 
+    [Fact]
+    public async Task A_stricter_pattern_spares_only_the_values_that_an_update_keeps()
+    {
+        const string List = "{type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [id], items: "
+            + "{type: object, properties: {id: {type: integer}, text: {type: string, pattern: '^good$'}}}}";
+        await CreateAsync(Definitions, $"{Definition("")}\n          list: {List}");
+        string[] old = [.. Enumerable.Range(0, 1_200).Select(id => $"{{id: {id}, text: bad}}")];
+        await StoreAsync(Things, $"{{metadata: {{name: a}}, list: [{string.Join(", ", old)}]}}");
+
+        await OkAsync(PatchAsync($"{Things}/a", "{metadata: {labels: {a: b}}}"));
+        await OkAsync(PatchAsync($"{Things}/a", $"{{list: [{{id: -1, text: good}}, {old[7]}, {old[3]}]}}"));
+        await FailsAsync(422, "list[1].text", PatchAsync($"{Things}/a", "{list: [{id: -1, text: good}, {id: 8, text: bad}]}"));
+    }
+
     static string Thing(string text) => $"{{metadata: {{name: a}}, text: \"{text}\"}}";
 
     static string Definition(string pattern) => $$"""

@@ -74,6 +74,19 @@ public sealed class AdmissionViewTests : WebhookTest
         Assert.Equal(mounts, pod.Containers[0].Mounts.Length);
     }
 
+    [Theory, InlineData("generateName", "^team-.{5}$"), InlineData("labels", "^web-.{5}$")]
+    public async Task A_name_is_generated_after_mutation(string field, string name)
+    {
+        var value = field == "labels" ? """{"a": "b"}""" : "\"team-\"";
+        var namer = Server.Serve(_ => Allow($$"""[{"op": "add", "path": "/metadata/{{field}}", "value": {{value}} }]"""));
+        await CreateAsync(Configuration("Mutating", "m", namer, "pods", "CREATE"));
+
+        await CreateAsync($"{Core}/pods", $"{{metadata: {{generateName: web-}}, spec: {Spec}}}");
+
+        Assert.Null(Assert.Single(Server.Reviewed)["object"]!["metadata"]!["name"]);
+        Assert.Matches(name, $"{(await OkAsync(Served.GetAsync($"{Core}/pods")))["items"]![0]!["metadata"]!["name"]}");
+    }
+
     [Fact]
     public async Task A_Job_keeps_the_labels_of_its_template_when_a_patch_adds_one()
     {
