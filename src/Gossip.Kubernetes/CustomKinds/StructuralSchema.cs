@@ -25,12 +25,12 @@ static class StructuralSchema
         (list["x-kubernetes-list-map-keys"] as JsonArray ?? []).Select(key => key.AsText()).Order(StringComparer.Ordinal);
 
     /// <summary>The JSON of the fields that identify an item. It is no longer than the item, however many keys there are.</summary>
+    /// <param name="keys">Empty for all its fields.</param>
     public static string KeyOf(JsonNode? item, HashSet<string> keys)
     {
         var key = new JsonObject();
-        foreach (var (name, value) in (item as JsonObject ?? []).Where(field => keys.Contains(field.Key) && field.Value is not null)
-            .OrderBy(field => field.Key, StringComparer.Ordinal))
-            key[name] = value!.DeepClone();
+        var fields = (item as JsonObject ?? []).Where(field => field.Value is not null && (keys.Count == 0 || keys.Contains(field.Key)));
+        foreach (var (name, value) in fields.OrderBy(field => field.Key, StringComparer.Ordinal)) key[name] = value!.DeepClone();
         return key.ToJsonString();
     }
 
@@ -125,7 +125,7 @@ static class StructuralSchema
                 .SelectMany(field => Check(field.Value, old.Below(field.Key), Of(schema, field.Key)!, meter, PathOf(path, field.Key))));
     }
 
-    /// <summary>An item of a set or a map list is compared with the old one of its key, and any other with the one in its place.</summary>
+    /// <summary>An item of a set or a map list is compared with the old one of its key. Any other is new if it differs at all.</summary>
     static IEnumerable<(string Field, string Message)> CheckItems(
         JsonArray items, JsonArray old, JsonObject schema, Meter meter, string path)
     {
@@ -135,14 +135,15 @@ static class StructuralSchema
         for (var at = 0; at < items.Count; at++)
         {
             var key = hasKeys ? Identity(items[at]) : "";
-            var before = hasKeys ? oldByKey?[key].FirstOrDefault() : old.ElementAtOrDefault(at);
-            if (schema["items"] is JsonObject of)
+            var before = oldByKey?[key].FirstOrDefault();
+            var isInPlace = !hasKeys && at < old.Count && JsonNode.DeepEquals(items[at], old[at]);
+            if (!isInPlace && schema["items"] is JsonObject of)
                 foreach (var fault in Check(items[at], before, of, meter, $"{path}[{at}]")) yield return fault;
             var isNewDuplicate = hasKeys && !seen.Add(key) && (oldByKey?[key].Count() ?? 0) < 2;
             if (isNewDuplicate) yield return ($"{path}[{at}]", $"Duplicate value: {Short(key)}");
         }
 
-        string Identity(JsonNode? item) => keys.Count == 0 ? item?.ToJsonString() ?? "null" : KeyOf(item, keys);
+        string Identity(JsonNode? item) => item is JsonObject ? KeyOf(item, keys) : item?.ToJsonString() ?? "null";
     }
 
     static IEnumerable<string> CheckBounds(JsonNode value, JsonObject schema)

@@ -41,7 +41,7 @@ static class BuiltInAdmission
             case PersistentVolumeKind:
                 AddFinalizer(metadata, "kubernetes.io/pv-protection");
                 break;
-            case NamespaceKind:
+            case NamespaceKind when request.Name.Name.Length > 0:
                 (metadata["labels"] ??= new JsonObject())[PodSetReader.NameOfNamespace] = request.Name.Name;
                 if (request is { Subresource: "", OldObject: { } before }) view["spec"] = before["spec"]?.DeepClone();
                 break;

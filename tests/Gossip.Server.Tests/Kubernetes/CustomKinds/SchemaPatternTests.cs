@@ -57,6 +57,19 @@ public sealed class SchemaPatternTests : ExpressionTest
         await FailsAsync(422, "list[1].text", PatchAsync($"{Things}/a", "{list: [{id: -1, text: good}, {id: 8, text: bad}]}"));
     }
 
+    [Fact]
+    public async Task An_item_without_a_key_is_judged_as_a_whole()
+    {
+        const string Items = "items: {type: object, required: [b], properties: {a: {type: integer}, b: {type: integer}}}";
+        await CreateAsync(Definitions, $"{Definition("")}\n          list: {{type: array, x-kubernetes-list-type: atomic, {Items}}}"
+            + $"\n          set: {{type: array, x-kubernetes-list-type: set, {Items}}}");
+        await StoreAsync(Things, "{metadata: {name: a}, list: [{a: 1}]}");
+
+        await OkAsync(PatchAsync($"{Things}/a", "{list: [{a: 1}, {b: 2}]}"));
+        await FailsAsync(422, "list[0].b", PatchAsync($"{Things}/a", "{list: [{a: 2}]}"));
+        await FailsAsync(422, "Duplicate value", PatchAsync($"{Things}/a", "{set: [{a: 1, b: 2}, {b: 2, a: 1}]}"));
+    }
+
     static string Thing(string text) => $"{{metadata: {{name: a}}, text: \"{text}\"}}";
 
     static string Definition(string pattern) => $$"""
