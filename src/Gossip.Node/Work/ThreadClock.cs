@@ -12,18 +12,11 @@ static partial class ThreadClock
 
     public static TimeSpan CpuTime()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            _ = GetThreadTimes(CurrentThread, out _, out _, out var kernel, out var user);
-            return TimeSpan.FromTicks(kernel + user);
-        }
-        Span<nint> time = stackalloc nint[2];
-        _ = ClockGetTime(Clock, time);
-        return TimeSpan.FromTicks((time[0] * TimeSpan.TicksPerSecond) + (time[1] / TimeSpan.NanosecondsPerTick));
+        // A sandbox may hide the clock. Wall time is never less.
+        if (!OperatingSystem.IsWindows()) return PosixClock.Read(Clock) ?? BootClock.SinceBoot();
+        _ = GetThreadTimes(CurrentThread, out _, out _, out var kernel, out var user);
+        return TimeSpan.FromTicks(kernel + user);
     }
-
-    [LibraryImport("libc", EntryPoint = "clock_gettime")]
-    private static partial int ClockGetTime(int clock, Span<nint> time);
 
     [LibraryImport("kernel32")]
     private static partial int GetThreadTimes(nint thread, out long created, out long exited, out long kernel, out long user);
