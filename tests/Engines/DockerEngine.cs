@@ -15,7 +15,9 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
     static readonly Lazy<bool> hasCdi = new(() =>
     {
         using var help = TestProcess.Start(new ProcessStartInfo("dockerd", "--help") { RedirectStandardOutput = true })!;
-        return help.StandardOutput.ReadToEnd().Contains("--cdi-spec-dir", StringComparison.Ordinal);
+        var text = help.StandardOutput.ReadToEnd();
+        // Docker 25 and 26 have the first option, but keep CDI off.
+        return text.Contains("--cdi-spec-dir", StringComparison.Ordinal) && text.Contains("--feature", StringComparison.Ordinal);
     });
 
     static int engines;
