@@ -73,11 +73,11 @@ public sealed class MachineLayoutTests : IAsyncLifetime
     public async Task A_system_directory_keeps_its_owner_and_mounts_of_data_are_not_system_directories()
     {
         const string Mounts = """
-            mount -t tmpfs -o mode=750,uid=1000,gid=1001 none /var
-            mkdir /var/tmp; mount -t tmpfs none /var/tmp; touch /var/tmp/of-the-machine
+            mount -t tmpfs -o mode=750,uid=1000,gid=1001 none /usr/local
+            mount -t tmpfs none /var/tmp; touch /var/tmp/of-the-machine
 
             """;
-        var launch = IsolatedPod.Of("stat -c '%u %g %a' /var; test -e /var/tmp/of-the-machine || echo hidden; echo end");
+        var launch = IsolatedPod.Of("stat -c '%u %g %a' /usr/local; test -e /var/tmp/of-the-machine || echo hidden; echo end");
 
         Assert.Equal("1000 1001 750\nhidden\nend\n", await RunPodAsync(Mounts, launch));
     }
@@ -87,14 +87,15 @@ public sealed class MachineLayoutTests : IAsyncLifetime
     {
         const string Unusable = """
             mkdir $0/layers; mount -t tmpfs none $0/layers; cd $0/layers; mkdir a b first
-            mount -t overlay -o lowerdir=/usr/local:a none first; mount -t overlay -o lowerdir=first:b none /usr/local
-            mount --bind /var/log /var/log; mount -t tmpfs none /var; mount -t tmpfs none /var; touch /var/on-top; cd /
+            mount -t overlay -o lowerdir=/usr/share:a none first; mount -t overlay -o lowerdir=first:b none /usr/share
+            cd /; mount -t tmpfs none /usr/local; mkdir /usr/local/below; mount --bind /etc /usr/local/below
+            mount -t tmpfs none /usr/local; touch /usr/local/on-top
 
             """;
 
         Assert.Equal(["ok", "ok"], await SelfTestsAsync(Unusable));
         Directory.Delete($"{data.FullName}/layers");
-        Assert.Equal("on-top\nend\n", await RunPodAsync(Unusable, IsolatedPod.Of("ls /var; echo end")));
+        Assert.Equal("on-top\nend\n", await RunPodAsync(Unusable, IsolatedPod.Of("ls /usr/local; echo end")));
     }
 
     [Fact]
