@@ -49,7 +49,10 @@ public sealed class ContainmentTests : IDisposable
     {
         Assert.Empty(Found(await RunAsync(IsolatedPod.Of(Script))));
         Assert.Empty(Found(await RunAsync(IsolatedPod.Of(Script, new() { DropCapabilities = ["ALL"], NoNewPrivileges = true }))));
-        Assert.Equal(WaysOut, Found(await RunAsync(IsolatedPod.Of(Script, new() { Privileged = true }))));
+        // With this option of cgroup v2, nobody may change the limits at the root of their own cgroup namespace.
+        var keepsLimits = (await File.ReadAllTextAsync("/proc/self/mounts")).Contains("nsdelegate", StringComparison.Ordinal);
+        var open = WaysOut.Where(way => !keepsLimits || !way.Contains("cpu.max", StringComparison.Ordinal));
+        Assert.Equal(open, Found(await RunAsync(IsolatedPod.Of(Script, new() { Privileged = true }))));
     }
 
     [Fact]
