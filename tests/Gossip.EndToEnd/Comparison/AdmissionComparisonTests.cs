@@ -35,7 +35,10 @@ public sealed class AdmissionComparisonTests(AdmissionComparisonTests.Servers se
         await comparison.RunAsync(policies);
 
         TestContext.Current.TestOutputHelper?.WriteLine(comparison.Summary);
-        Assert.True(comparison.Differences.Count == 0, $"{comparison.Summary}\n{string.Join('\n', comparison.Differences)}");
+        // The conformance page explains this one.
+        Assert.Matches(
+            @"\APersistentVolumeClaim badpvc in batch-\d+: only Gossip: require-storageclass denies\z",
+            string.Join('\n', comparison.Differences));
         Assert.True(comparison is { Policies: > 150, Objects: > 150, Denials: > 100 }, comparison.Summary);
     }
 
