@@ -84,6 +84,8 @@ internal sealed class World
     public HashSet<PodId> Completed { get; } = [];
 
     public long Events { get; private set; }
+
+    /// <summary>Of every input, and of the views that were checked. Two builds with the same hash have done and shown the same.</summary>
     public ulong Hash => trace.Value;
     public IReadOnlyList<Violation> Violations => violations;
     public TimeSpan Elapsed => new(Queue.Now);
@@ -173,6 +175,8 @@ internal sealed class World
     }
 
     /// <summary>Tells the checkers what a node does.</summary>
+    internal void AddToHash(ReadOnlySpan<byte> shown) => trace.Add(shown);
+
     internal INodeTrace TraceOf(SimNode node) => new CheckerTrace(this, node);
 
     sealed class CheckerTrace(World world, SimNode node) : INodeTrace

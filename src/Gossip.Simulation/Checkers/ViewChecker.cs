@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
@@ -20,6 +21,9 @@ internal sealed class ViewChecker(World world) : Checker(world, "V1")
     public override void AtRest()
     {
         foreach (var node in World.Nodes) Look(node);
+        if (World.Nodes.FirstOrDefault(node => node.IsUp && !node.IsPaused) is not { } reader) return;
+        foreach (var happened in reader.Machine!.View(reader.Now).Events)
+            AddToHash(Say($"{happened.About} {happened.Reason} {happened.Message} {happened.Count}"));
     }
 
     void Look(SimNode node)
@@ -29,15 +33,26 @@ internal sealed class ViewChecker(World world) : Checker(world, "V1")
         var fresh = new ViewBuilder(node.Machine.Slots, node.Machine.Budgets, node.Machine.Members, notesEvents: false)
             .Build(node.Machine.Members.Clock.Offset.Apply(node.Now));
         if (Difference(view, fresh) is { } stale) Violated(node, $"shows an old view: {stale}");
-        if (before.GetValueOrDefault((node.Index, node.Life)) is { Pods: { } known } last)
+        var last = before.GetValueOrDefault((node.Index, node.Life));
+        if (last.Pods is { } known)
         {
             foreach (var pod in view.Pods)
                 if (known.TryGetValue(pod.Id, out var old) && old.Version == pod.Version && Difference(old, pod) is { } silent)
                     Violated(node, $"changed a pod and not its version: {silent}");
             if (last.Version > view.Version) Violated(node, $"went back from version {last.Version} to {view.Version}");
         }
+        foreach (var pod in view.Pods)
+            if (!ReferenceEquals(last.Pods?.GetValueOrDefault(pod.Id), pod)) AddToHash(pod);
         before[(node.Index, node.Life)] = (view.Version, view.Pods.ToDictionary(pod => pod.Id));
     }
+
+    void AddToHash(PodView pod)
+    {
+        AddToHash(Say($"{Tell(pod)} {pod.Uid} {pod.Version} {pod.CreatedAt.UnixMilliseconds} {pod.Labels.Count} {pod.Others.Length}"));
+        foreach (var placement in pod.Admissions) World.AddToHash(AdmissionCodec.Write(placement.Status));
+    }
+
+    void AddToHash(string text) => World.AddToHash(MemoryMarshal.AsBytes(text.AsSpan()));
 
     static string? Difference(ClusterView shown, ClusterView fresh)
     {
