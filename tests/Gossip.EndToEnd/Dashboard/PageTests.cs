@@ -161,11 +161,14 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
     {
         await OpenAsync($"{Cluster.Host.Dashboard}#/workloads/Deployment/default/indexer");
         await Tab.SeeAsync(".revisions tr", "1current1 of 1 ready");
+        await Tab.SeeAsync("td a", "indexer-");
+        var replaced = await Tab.TextAsync("td a[href*=indexer-]");
         await Tab.ClickAsync(".actions button", "Restart");
         await Tab.ClickAsync("dialog button", "Restart");
         await Tab.SeeAsync(".revisions tr", "2current1 of 1 ready");
 
-        await Tab.UntilAsync("document.querySelectorAll('td a[href*=indexer-]').length == 1");
+        // The pods come from the stream, which may be behind the request that fills the revisions.
+        await Tab.UntilGoneAsync("td a", replaced);
         await Tab.ClickAsync("td a", "indexer-");
         await Tab.SeeAsync(".why", "run 1");
         await Tab.ClickAsync(".actions button", "Evict");

@@ -19,7 +19,7 @@ sealed class Journal : IDisposable
     public Journal() => ById[Id] = this;
 
     public string Id { get; } = Guid.NewGuid().ToString("N");
-    public IEnumerable<Entry> Entries => entries.OrderBy(entry => entry.Request, StringComparer.Ordinal);
+    public IEnumerable<Entry> Entries => entries.ToArray().OrderBy(entry => entry.Request, StringComparer.Ordinal);
     public bool IsLocked { get; set; }
     public bool HasOpenRequests => Volatile.Read(ref openRequests) > 0;
 

@@ -111,7 +111,8 @@ sealed class Platform(Link link) : IAsyncDisposable
         await load;
         await UntilAsync(() => Task.FromResult(accepted.All(item => done.ContainsKey(item))));
         foreach (var replica in serving) await UntilAsync(async () => await replica.GetAsync("healthz") == "200 Healthy");
-        var tokens = steps.OrderBy(step => step.At).Select(step => step.Token).ToList();
+        // LINQ reads a queue's count before it copies it, and the singleton keeps adding steps.
+        var tokens = steps.ToArray().OrderBy(step => step.At).Select(step => step.Token).ToList();
         Assert.Equal(tokens.Order(), tokens);
     }
 
