@@ -12,6 +12,7 @@ namespace Gossip.Bench.Peers.Kubernetes;
 /// <summary>A cluster of either system that <c>cluster.sh</c> runs, with a client for its API.</summary>
 sealed class Cluster : IAsyncDisposable
 {
+    public const string Bridge = "10.0.0.254";
     public const string Pods = "api/v1/namespaces/default/pods", Services = "api/v1/namespaces/default/services";
     public const string Deployments = "apis/apps/v1/namespaces/default/deployments";
 
@@ -77,10 +78,16 @@ sealed class Cluster : IAsyncDisposable
     /// <summary>Tells a Gossip node that its machine shuts down, and unplugs the machine as soon as the node has ended.</summary>
     public async Task ShutDownAsync(int machine)
     {
-        var node = Directory.GetDirectories("/proc").Single(IsNode);
+        var node = ProcessOf(machine);
         using (var kill = Process.Start("bash", ["-c", "kill -s PWR $0", Path.GetFileName(node)])) await kill.WaitForExitAsync();
         await UntilAsync("the node has ended", () => Task.FromResult(File.Exists(script.PathOf($"n{machine}.off"))), everyMilliseconds: 20);
         await MachineScript.PlugAsync(machine, isIn: false);
+    }
+
+    /// <summary>The directory in /proc of a Gossip node.</summary>
+    public string ProcessOf(int machine)
+    {
+        return Directory.GetDirectories("/proc").Single(IsNode);
 
         bool IsNode(string process)
         {
@@ -160,14 +167,29 @@ sealed class Cluster : IAsyncDisposable
     /// <summary>Runs a client, such as kubectl, as the administrator.</summary>
     public async Task RunAsync(string program, params string[] arguments)
     {
+        using var client = Start(program, arguments);
+        var output = await client.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait);
+        await client.WaitForExitAsync();
+        if (client.ExitCode != 0) throw new IOException($"{program} {string.Join(' ', arguments)} failed: {output}");
+    }
+
+    /// <summary>Runs a client until it has printed so many lines.</summary>
+    public async Task ReadLinesAsync(int count, string program, params string[] arguments)
+    {
+        using var client = Start(program, arguments);
+        for (var line = 0; line < count; line++)
+            if (await client.StandardOutput.ReadLineAsync().WaitAsync(MaxWait) is null) throw new IOException($"{program} ended early");
+        client.Kill();
+        await client.WaitForExitAsync();
+    }
+
+    Process Start(string program, string[] arguments)
+    {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true };
         start.Environment["KUBECONFIG"] = script.PathOf("kubeconfig");
         start.Environment["KUBECACHEDIR"] = script.PathOf("kubectl-cache");
         start.Environment["NO_PROXY"] = start.Environment["no_proxy"] = "*";
-        using var client = Process.Start(start)!;
-        var output = await client.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait);
-        await client.WaitForExitAsync();
-        if (client.ExitCode != 0) throw new IOException($"{program} {string.Join(' ', arguments)} failed: {output}");
+        return Process.Start(start)!;
     }
 
     public Task<Stream> OpenAsync(string query, CancellationToken cancel) => http.GetStreamAsync(query, cancel);

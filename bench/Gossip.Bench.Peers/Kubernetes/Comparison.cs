@@ -1,3 +1,4 @@
+using Gossip.Bench.Peers.Kubernetes.Operations;
 using Gossip.Bench.Peers.Kubernetes.Placement;
 
 namespace Gossip.Bench.Peers.Kubernetes;
@@ -12,9 +13,13 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
     const string Wake = "wake", Awake = "awake", Asleep = "asleep";
     public const string Routes = "routes";
     const string Empty = "empty";
+    public const string Deletion = "deletion", Memory = "memory", Operations = "operations";
 
     public static readonly string[] Rows =
-        [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas, Drain, Wake, Awake, Asleep, Routes, Empty];
+    [
+        Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Deletion, Memory, Operations, Pods, OneReplica, TwoReplicas, Drain, Wake, Awake,
+        Asleep, Routes, Empty,
+    ];
 
     readonly List<(string What, string Unit, string System, double Value)> samples = [];
 
@@ -25,6 +30,7 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
         if (row is Pods or OneReplica or TwoReplicas or Drain) await MeasureMachinesAsync(row);
         else if (row is Wake or Awake or Asleep) await MeasureSleepAsync(row);
         else if (row is Routes or Empty) await MeasureApiAsync(row);
+        else if (row is Deletion or Memory or Operations) foreach (var nodes in sizes) await MeasureCostAsync(row, nodes, pods);
         else if (row == Scale) foreach (var nodes in sizes) await MeasureScaleAsync(nodes, pods);
         else foreach (var nodes in sizes) await MeasurePlacementAsync(WorkloadOf(row, nodes, pods));
     }
@@ -84,6 +90,18 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
             foreach (var (system, settings) in systems)
                 await TryAsync(row, system, prefix: "", record =>
                     row == Routes ? ApiMeasurements.RoutesAsync(settings, record) : ApiMeasurements.EmptyAsync(settings, record));
+    }
+
+    async Task MeasureCostAsync(string row, int nodes, int pods)
+    {
+        for (var run = 0; run < runs; run++)
+            foreach (var (system, settings) in systems.Where(one => one.Value.IsGossip))
+                await TryAsync(row, system, prefix: "", record => row switch
+                {
+                    Deletion => PodCostMeasurements.DeletionAsync(settings, nodes, pods, record),
+                    Memory => PodCostMeasurements.MemoryAsync(settings, Math.Max(2, nodes), 10 * pods, record),
+                    _ => OperationsRun.MeasureAsync(settings, nodes, pods / 100, hasLibrary: system == Ours, record),
+                });
     }
 
     async Task MeasurePlacementAsync(Workload workload)

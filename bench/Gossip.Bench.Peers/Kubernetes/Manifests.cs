@@ -12,8 +12,10 @@ static class Manifests
           "resources": {"requests": {"cpu": "{{milliCpu}}m", "memory": "{{mebibytes}}Mi"} } }]
         """;
 
-    public static string IdlePod(string name) => $$"""
-        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "{{name}}"}, "spec": { {{IdleSpec(10, 16)}} } }
+    public static string IdlePod(string name) => Pod(name, IdleSpec(10, 16));
+
+    public static string Pod(string name, string spec) => $$"""
+        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "{{name}}"}, "spec": { {{spec}} } }
         """;
 
     /// <summary>Responds with its version and address. It serves through its grace period, as a server with a preStop hook would.</summary>

@@ -12,7 +12,7 @@ sealed record ResourceUse(long Memory, Dictionary<long, TimeSpan> CpuByProcess, 
 
     public static ResourceUse Read()
     {
-        long kibibytes = 0;
+        long memory = 0;
         Dictionary<long, TimeSpan> cpu = [];
         foreach (var process in Directory.GetDirectories("/proc").Where(path => Path.GetFileName(path).All(char.IsDigit)))
             try
@@ -20,14 +20,17 @@ sealed record ResourceUse(long Memory, Dictionary<long, TimeSpan> CpuByProcess, 
                 if (File.ReadAllText($"{process}/stat").Split('(', ')') is not [var id, var name, .., var rest]) continue;
                 if (Number(id) == Environment.ProcessId || name is "httpd" or "bash" or "unshare" or "nsenter" or "perf" or "cat") continue;
                 cpu[Number(id)] = TimeSpan.FromMilliseconds(10 * rest.Split(' ')[12..16].Sum(Number));
-                kibibytes += FirstNumber($"{process}/smaps_rollup", "Pss_Anon:");
+                memory += MemoryOf(process);
             }
             catch (IOException)
             {
                 // It has just ended.
             }
-        return new(kibibytes * 1024, cpu, FirstNumber("/proc/net/dev", "lo:"));
+        return new(memory, cpu, FirstNumber("/proc/net/dev", "lo:"));
     }
+
+    /// <param name="process">Its directory in /proc.</param>
+    public static long MemoryOf(string process) => 1024 * FirstNumber($"{process}/smaps_rollup", "Pss_Anon:");
 
     static long FirstNumber(string file, string label) => File.ReadLines(file)
         .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))

@@ -48,6 +48,7 @@ run_gossip() {
       join=(--join 10.0.0.254:7001)
     done
     for i in $(seq "$nodes"); do wait_for grep -q '^ready' "n$i.log"; done
+    "$programs" kubeconfig --key-file key --server "$server" >kubeconfig
     return
   fi
   server=https://10.0.0.1:6443
