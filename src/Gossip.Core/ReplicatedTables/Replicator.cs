@@ -97,7 +97,6 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     public bool Covers(Uid uid) => replica.Table.Context.Covers(uid.Birth);
     public IEnumerable<Row> Rows(RowKind kind) => replica.Table.Rows(kind);
     public ulong Version => replica.Table.Version;
-    public ulong VersionOf(Uid uid) => replica.Table.VersionOf(uid);
 
     /// <summary>Has the rows of different namespaces take turns when pushes queue up.</summary>
     public void ShareFairlyBy(Func<Row, string> namespaceOf) => pusher.NamespaceOf = namespaceOf;

@@ -12,7 +12,7 @@ namespace Gossip.Core.Tables;
 /// birth 220 + status 640 leave 270 for the row's dots, stamps and field names. Reading throws
 /// <see cref="MessagePackSerializationException"/> or <see cref="EndOfStreamException"/> on anything else.
 /// </summary>
-static class AdmissionCodec
+static partial class AdmissionCodec
 {
     public const int BirthBytesMax = 220;
     public const int StatusBytesMax = 640;
@@ -199,11 +199,7 @@ static class AdmissionCodec
     {
         if (cell.Span.SequenceEqual(AdmittedBytes)) return AdmissionStatus.Admitted;
         var reader = new MessagePackReader(cell);
-        var fields = Codec.ReadArray(ref reader, StatusFieldsLeast, "status");
-        var rank = reader.ReadUInt32();
-        var draining = reader.ReadBoolean();
-        var phase = (PodPhase)Codec.ReadUpTo(ref reader, (ulong)PodPhase.Failed, "status.phase");
-        var ready = reader.ReadBoolean();
+        var (fields, rank, draining, phase, ready) = ReadStart(ref reader);
         var ip = Codec.ReadText(ref reader, IpMax, "status.ip");
         var startedAt = new WallTime(reader.ReadInt64());
         var reason = Codec.ReadCommonText(ref reader, ReasonMax, "reason");

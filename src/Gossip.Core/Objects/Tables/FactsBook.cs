@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 
@@ -7,7 +8,7 @@ namespace Gossip.Core.Tables;
 /// The facts of every pod that has any. A pod's slot holds its own; here are those of pods that no slot is derived for, yet or
 /// any more, which are few: what there is for each placed pod is in every node's memory, so it is kept under one key.
 /// </summary>
-sealed class FactsBook(SlotSet<PodId> slots)
+sealed class FactsBook(KeyedSet<PodId, Slot> slots)
 {
     readonly Dictionary<PodId, PodFacts> strays = [];
     readonly SortedSet<PodId> strayIds = [];
@@ -50,7 +51,8 @@ sealed class FactsBook(SlotSet<PodId> slots)
         var before = change.Before is null ? [] : PodFacts.PodsOfSummary(change.Before);
         var after = change.After is null ? [] : PodFacts.PodsOfSummary(change.After);
         foreach (var pod in before) Of(pod).TakeSummary(change.Uid);
-        foreach (var pod in after) Of(pod).PutSummary(change.After!);
+        ImmutableArray<Row> alone = change.After is null ? [] : [change.After];
+        foreach (var pod in after) Of(pod).PutSummary(alone);
         return before.Length == 0 ? after : before.Union(after);
     }
 

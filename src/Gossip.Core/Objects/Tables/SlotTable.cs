@@ -22,11 +22,11 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     readonly Catalog catalog = new();
     readonly NodeBook nodes;
     readonly PriorityBook priorities;
-    readonly SlotSet<PodId> slots = new(slot => slot.Id);
+    readonly KeyedSet<PodId, Slot> slots = new(slot => slot.Id);
     readonly FactsBook facts;
-    readonly SlotSet<PodName> byName = new(PodName.Of);
+    readonly SlotNames names;
     readonly AdmissionBook admissions;
-    readonly SlotSet<PodId> watched = new(slot => slot.Id);
+    readonly HashSet<Slot> watched = [];
     readonly Garbage garbage;
     ITableObserver[] observers = [];
     bool loading = true;
@@ -47,8 +47,9 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Runs = new SlotRuns(this, members);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
-        Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, byName, nodes, members));
-        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members), Ownership);
+        names = new SlotNames(slots);
+        Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, names, nodes, members));
+        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, names, nodes, members), Ownership);
     }
 
     /// <summary>Takes what the store gave back, once, before the first input and before any clock was read.</summary>
@@ -93,13 +94,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal int CountBegun(CatalogObject job) => facts.CountBegun(job);
 
     /// <summary>The pod that people mean by a name: a wanted one, where an unwanted one has the name as well.</summary>
-    public Slot? Find(string @namespace, string podName) => byName.Find(PodName.Of(@namespace, podName));
+    public Slot? Find(string @namespace, string podName) => names.Find(@namespace, podName);
 
     /// <summary>All of them. The order is the same wherever the same changes came in the same order.</summary>
     public IReadOnlyCollection<Slot> Slots => slots;
 
     /// <summary>The same by id, for observers to read.</summary>
-    internal SlotSet<PodId> ById => slots;
+    internal KeyedSet<PodId, Slot> ById => slots;
 
     /// <summary>Admissions of a node, whatever their pods: what the node itself answers for. In order of uid.</summary>
     public IEnumerable<Admission> AdmissionsOf(NodeId node) => admissions.Of(node);
@@ -136,6 +137,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public void OnRow(in RowChange change, Turn turn) => Apply(change, turn.Now);
 
     public void OnMember(in MemberChange change, Turn turn) => Apply(change, turn.Now);
+
+    public void OnSettled(Turn turn)
+    {
+        slots.Shrink();
+        names.Shrink();
+        watched.Shrink();
+    }
 
     public void Apply(in RowChange change, Now now)
     {
@@ -308,7 +316,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (slot.IsDesired == isDesired) return;
         slot.IsDesired = isDesired;
         foreach (var observer in observers) observer.OnWanted(slot);
-        if (isDesired) byName.Put(slot);
+        if (isDesired) names.Put(slot);
         Touch(slot.Id, now);
     }
 
@@ -332,15 +340,14 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         {
             slot.OpenSince = replaced.OpenSince;
             slot.Facts = replaced.Facts;
-            watched.Remove(replaced);
+            Watch(replaced, false);
         }
         else facts.Join(slot);
         if (replaced is null && slot.Facts is { } known) // its admissions were here before it
             foreach (var admission in known.Admissions) nodes.TenantVersions[admission.Node] = Version;
         slots.Put(slot);
-        if (replaced is not null) workload.Slots.Remove(replaced);
-        workload.Slots.Add(slot);
-        byName.Put(slot);
+        workload.Slots.Put(slot);
+        names.Put(slot);
         Tell(replaced, slot);
         Touch(pod, now);
     }
@@ -359,7 +366,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         else facts.Of(pod).Put(next);
         if (next is null) nodes.RemoveIfGone(held!.Node, admissions);
         // Of what is over in a Job those pods stay whose nodes still tell how they ended, and no others.
-        if (!loading && held?.Status.HasEnded != next?.Status.HasEnded && catalog.Find(pod.Workload) is { } job
+        if (!loading && held?.HasEnded != next?.HasEnded && catalog.Find(pod.Workload) is { } job
             && (job.End is not null || facts.Find(pod) is { Loss: not null })) Derive(job, gone: false, now);
         Touch(pod, now);
     }
@@ -375,22 +382,28 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (slot is null) return;
         known?.CopyTo(slot);
         slot.Follow(catalog.Find(pod.Workload)?.Sleep ?? SleepState.Initial);
-        if (known is not null && known.Renamed != slot.Renamed) byName.Rekey(slot, known.Renamed, static (one, to) => one.Renamed = to);
+        if (known is not null && known.Renamed != slot.Renamed) names.Rename(slot, known.Renamed);
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);
-        else if (slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members)) watched.Put(slot);
-        else if (watched.Count > 0) watched.Remove(slot);
+        else Watch(slot, slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members));
         if (!loading) UpdateOpenSince(slot, now.Monotonic);
+    }
+
+    void Watch(Slot slot, bool isWatched)
+    {
+        if (isWatched && !slot.IsWatched) watched.Add(slot);
+        if (slot.IsWatched && !isWatched) watched.Remove(slot);
+        slot.IsWatched = isWatched;
     }
 
     void Drop(Slot slot)
     {
         slots.Remove(slot);
         Tell(slot, null);
-        watched.Remove(slot);
+        Watch(slot, false);
         catalog.Find(slot.Id.Workload)?.Slots.Remove(slot);
-        byName.Remove(slot);
+        names.Remove(slot);
         facts.Part(slot);
         if (slot.Facts is { } left) garbage.Note(slot.Id, left, isStray: true);
     }

@@ -131,7 +131,7 @@ sealed class EndpointViews(IMemberList members)
         new(run.Status.Ip, pod.Name, members.NameOf(run.Node), pod.Uid)
         {
             Hostname = HostnameOf(pod, service.Name.Name),
-            IsServing = run.Status.Ready || run.Status.Phase == PodPhase.Running && run.Status.Containers.All(container =>
+            IsServing = run.IsReady || run.Phase == PodPhase.Running && run.Status.Containers.All(container =>
                 container.Ready || pod.Template.Find(container.Name) is not { Role: not ContainerRole.Ephemeral }),
         };
 

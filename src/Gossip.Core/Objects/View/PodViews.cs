@@ -156,7 +156,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         var error = FailedOnce.ErrorOf(slot);
         var written = WrittenStatus.Of(slot, epoch);
         var hasFailed = error is not null || written?.Failure is not null;
-        var phase = standing?.Status.Phase
+        var phase = standing?.Phase
             ?? (hasFailed ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
         if (standing is null && phase == PodPhase.Pending && ReplacedAt(slot, epoch) is { } at && at.Value > created.Value) created = at;
         return new PodView(

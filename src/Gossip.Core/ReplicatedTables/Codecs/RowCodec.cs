@@ -31,10 +31,10 @@ static class RowCodec
         writer.Write(row.Uid.Birth.Seq);
         writer.Write((byte)row.Kind);
         writer.WriteArrayHeader(row.Count);
-        foreach (var cell in row)
+        for (var cell = row.GetEnumerator(); cell.MoveNext();)
         {
             writer.WriteArrayHeader(6);
-            writer.Write(cell.Field);
+            writer.WriteString(cell.Name);
             if (cell.Dot.Writer == row.Uid.Birth.Writer) writer.WriteNil();
             else writer.Write(cell.Dot.Writer.Value);
             writer.Write(cell.Dot.Seq);

@@ -151,7 +151,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     [
         .. target.Slots.Where(slot => slot.Ownership is not { IsReleased: true }).Concat(slots.Ownership.PodsAdoptedBy(target))
             .Where(slot => slot is { IsDesired: true, Forbidden: null })
-            .Select(slot => new ScaledPod(slot, PodJudge.First(slot, members))).Where(pod => pod.Placed is not { Status.HasEnded: true }),
+            .Select(slot => new ScaledPod(slot, PodJudge.First(slot, members))).Where(pod => pod.Placed is not { HasEnded: true }),
     ];
 
     /// <summary>The new number makes the earlier timer, and a measurement that is under way, stale.</summary>
