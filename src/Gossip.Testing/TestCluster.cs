@@ -202,18 +202,29 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Advances the clock until a task has completed, such as a call that waits for a lock or a result.</summary>
     /// <param name="timeout">In fake time. Default: 10 minutes.</param>
     /// <exception cref="TimeoutException">It did not complete in time.</exception>
-    public async Task RunAsync(Task task, TimeSpan? timeout = null)
+    public Task RunAsync(Task task, TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(task);
-        await AdvanceUntilAsync(() => task.IsCompleted, timeout, "the task");
-        await task;
+        // This method is not async, so that PoolWork.FollowCaller reaches the test.
+        return ThenAsync(AdvanceUntilAsync(() => task.IsCompleted, timeout, "the task"));
+
+        async Task ThenAsync(Task advance)
+        {
+            await advance;
+            await task;
+        }
     }
 
     /// <inheritdoc cref="RunAsync(Task, TimeSpan?)"/>
-    public async Task<T> RunAsync<T>(Task<T> task, TimeSpan? timeout = null)
+    public Task<T> RunAsync<T>(Task<T> task, TimeSpan? timeout = null)
     {
-        await RunAsync((Task)task, timeout);
-        return await task;
+        return ResultAsync(RunAsync((Task)task, timeout));
+
+        async Task<T> ResultAsync(Task run)
+        {
+            await run;
+            return await task;
+        }
     }
 
     /// <summary>Waits in real time, with the clock standing still. For code that the cluster cannot follow, such as real I/O.</summary>

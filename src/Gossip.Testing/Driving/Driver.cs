@@ -45,6 +45,8 @@ sealed class Driver
     /// <summary>Runs a command on this thread, after the earlier ones. The cluster is at rest before and after it.</summary>
     public Task RunAsync(Action command, bool isLast = false)
     {
+        // A test whose helper started the cluster is not followed yet, and the clock would run ahead of what it queues next.
+        Pool.FollowCaller();
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
