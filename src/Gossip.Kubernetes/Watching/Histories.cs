@@ -34,7 +34,8 @@ sealed class Histories(ClusterAccess node)
                 history?.Retire();
                 all[place] = history = new KindHistory(kind, node.Self);
             }
-            if (!isSweeping) _ = Task.Run(SweepAsync);
+            history.MarkRead();
+            if (!isSweeping) _ = Task.Run(KeepSweepingAsync);
             isSweeping = true;
             return history;
         }
@@ -57,6 +58,7 @@ sealed class Histories(ClusterAccess node)
     {
         lock (gate)
         {
+            history.MarkRead();
             history.Watchers--;
             watchers--;
         }
@@ -93,19 +95,37 @@ sealed class Histories(ClusterAccess node)
         }
     }
 
-    /// <summary>Until the node does not respond; the next request starts it again.</summary>
-    async Task SweepAsync()
+    /// <summary>Drops the histories that nobody needs. Returns whether any is left.</summary>
+    internal async Task<bool> SweepAsync()
+    {
+        List<KindHistory> outdated = [];
+        lock (gate)
+        {
+            foreach (var (place, history) in all)
+            {
+                if (!history.Sweep()) continue;
+                if (history.IsIrreplaceable) outdated.Add(history);
+                else all.Remove(place);
+            }
+            isSweeping = all.Count > 0;
+            if (!isSweeping)
+            {
+                node.ReleaseView();
+                return false;
+            }
+        }
+        // Such a history can go once it has seen that its terminating objects are gone.
+        foreach (var history in outdated) history.Advance(await node.LookAsync(CancellationToken.None));
+        return true;
+    }
+
+    /// <summary>Until no history is left or the node does not respond. The next request starts it again.</summary>
+    async Task KeepSweepingAsync()
     {
         try
         {
-            while (true)
-            {
-                await Task.Delay(SweepEvery);
-                var cluster = await node.LookAsync(CancellationToken.None);
-                KindHistory[] histories;
-                lock (gate) histories = [.. all.Values];
-                foreach (var history in histories) history.Sweep(cluster);
-            }
+            do await Task.Delay(SweepEvery);
+            while (await SweepAsync());
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

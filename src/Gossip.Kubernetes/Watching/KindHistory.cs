@@ -83,18 +83,35 @@ sealed class KindHistory(ServedKind kind, NodeId node = default)
         }
     }
 
-    /// <summary>Called now and then. Releases an old view, changes that clients have had time to read, and an idle cache.</summary>
-    public void Sweep(ClusterIndex cluster)
+    /// <summary>A request is about to read it.</summary>
+    public void MarkRead()
+    {
+        lock (gate) sweepsSinceRead = 0;
+    }
+
+    /// <summary>Called now and then. Releases changes that clients have had time to read, and an idle cache.</summary>
+    /// <returns>Whether nobody has read or watched the kind for <see cref="IdleSweeps"/>.</returns>
+    public bool Sweep()
     {
         lock (gate)
         {
-            if (now is null) return;
-            Follow(cluster);
             if (++sweepsSinceChange >= IdleSweeps) log.Clear();
             TrimLog();
-            if (++sweepsSinceRead < IdleSweeps) return;
+            if (++sweepsSinceRead < IdleSweeps) return false;
             kept.Clear();
-            if (Watchers == 0) cache.Clear(); // a watcher's next change is found by comparing with what it was sent
+            // A watcher's next change is found by comparing with what it was sent.
+            if (Watchers > 0) return false;
+            cache.Clear();
+            return true;
+        }
+    }
+
+    /// <summary>After a sweep that found it idle: whether it shows a deletion time that a new history would not know.</summary>
+    public bool IsIrreplaceable
+    {
+        get
+        {
+            lock (gate) return !cache.IsEmpty;
         }
     }
 

@@ -14,6 +14,8 @@ sealed class ShownCache
     Dictionary<ObjectName, Shown> entries = [];
     long bytes;
 
+    public bool IsEmpty => entries.Count == 0;
+
     public Shown? Find(ObjectName name) => entries.GetValueOrDefault(name);
 
     public void Put(Shown shown)

@@ -15,13 +15,17 @@ namespace Gossip.Core.View;
 sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList members, bool notesEvents = true)
     : INodePart, IMemberObserver, IRowObserver, ISlotObserver
 {
+    /// <summary>A reader that follows the full view asks for it soon after each change. After this long there is none.</summary>
+    internal static readonly TimeSpan KeepOutdatedFor = TimeSpan.FromMinutes(2);
+
     readonly EventLog events = new();
     readonly ObjectViews objects = new(slots);
-    readonly PodViews pods = new(slots, members);
-    readonly EndpointViews endpoints = new(members);
     readonly NetworkPods network = new(slots, members);
     readonly PodAddresses addresses = new(slots, members);
     readonly Dictionary<NodeId, WallTime> nodeChanges = []; // looked up only
+    PodViews pods = new(slots, members);
+    EndpointViews endpoints = new(members);
+    Instant? outdatedAt; // of the full view
     ClusterView? built, withNetworkPods, withoutPods;
     ulong partialChangedAt; // the version at which a node or an object last changed as partial views show it
     ulong unwantedPodChanges;
@@ -37,6 +41,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// <summary>Notes events (Scheduled, Started, NodeNotReady …). Called after the slot table took the change.</summary>
     public void OnRow(in RowChange change, Turn turn)
     {
+        ReleaseUnread(turn.Monotonic);
         if (change.Kind == RowKind.Object && Instance.IsOf(change.After ?? change.Before!)) return; // Views show only its pod.
         if (change.Kind == RowKind.Object)
         {
@@ -52,6 +57,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
 
     public void OnMember(in MemberChange change, Turn turn)
     {
+        ReleaseUnread(turn.Monotonic);
         // A node that restarted at once keeps its state, but its gangs may no longer count on its pods.
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
             NotePods(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
@@ -84,12 +90,24 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
 
     ClusterView BuildFull(Now now)
     {
+        outdatedAt = null;
         var isTurned = now.Monotonic >= pods.TurnsAt;
         if (built is not null && built.Version == slots.Version && !isTurned) return built;
         var podIndex = pods.Build(now.Monotonic); // a grace may have passed: that moves the version
         if (built is not null && built.Version == slots.Version) return built;
         var endpointIndex = endpoints.Build(objects.Build(), podIndex, slots.Version);
         return built = Assemble(podIndex, endpointIndex, now) with { LazyEvents = events.Snapshot() };
+    }
+
+    /// <summary>The full view takes several times the memory of the pods that it shows, so one look must not keep it for ever.</summary>
+    void ReleaseUnread(Instant now)
+    {
+        if (built is null || built.Version == slots.Version) return;
+        outdatedAt ??= now;
+        if (now < outdatedAt + KeepOutdatedFor) return;
+        built = null;
+        pods = new PodViews(slots, members);
+        endpoints = new EndpointViews(members);
     }
 
     ClusterView BuildWithNetworkPods(Now now)

@@ -39,6 +39,25 @@ public class ViewBuilderTests
         Assert.True(cluster.View.Version > view.Version);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void The_pods_of_a_view_are_kept_only_while_somebody_follows_it(bool isFollowed)
+    {
+        cluster.Create("hello", 3);
+        cluster.Admit(cluster.Wanted[0], "n1");
+        var id = cluster.Wanted[0].Id;
+        var first = cluster.View.PodIndex.Find(id)!;
+
+        cluster.Admit(cluster.Wanted[1], "n1");
+        if (isFollowed) _ = cluster.View;
+        cluster.Pass(ViewBuilder.KeepOutdatedFor);
+        cluster.Admit(cluster.Wanted[2], "n2");
+
+        var again = cluster.View.PodIndex.Find(id)!;
+        Assert.Equal(isFollowed, ReferenceEquals(first, again));
+        Assert.Equal((first.Name, first.Version, first.NodeName), (again.Name, again.Version, again.NodeName));
+        Assert.All(cluster.View.PodIndex.All, pod => Assert.True(pod.Ready));
+    }
+
     /// <summary>What is kept from one view to the next is never what is no longer so.</summary>
     [Property]
     public void A_view_made_of_the_one_before_is_the_one_that_would_be_made_anew(byte[] steps)

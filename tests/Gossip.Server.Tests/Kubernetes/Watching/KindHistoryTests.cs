@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
@@ -174,6 +176,31 @@ public sealed class KindHistoryTests
     }
 
     [Fact]
+    public async Task A_kind_that_nobody_reads_costs_the_node_nothing_and_its_history_is_dropped()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        var view = await cluster[0].LookAsync();
+        var requests = 0;
+        var node = new ClusterAccess((_, _) =>
+        {
+            requests++;
+            return Task.FromResult<Reply>(new Seen(view));
+        }, TimeProvider.System, pods: null, changes: null);
+        var (read, watched) = (node.Histories.Of(ConfigMapKind.Instance), node.Histories.Of(SecretKind.Instance));
+        read.Advance(new ClusterIndex(view));
+        watched.Watchers++;
+
+        for (var sweep = 0; sweep < KindHistory.IdleSweeps; sweep++) Assert.True(await node.Histories.SweepAsync());
+
+        Assert.NotSame(read, node.Histories.Of(ConfigMapKind.Instance));
+        Assert.Same(watched, node.Histories.Of(SecretKind.Instance));
+        watched.Watchers--;
+        for (var sweep = 1; sweep < KindHistory.IdleSweeps; sweep++) Assert.True(await node.Histories.SweepAsync());
+        Assert.False(await node.Histories.SweepAsync());
+        Assert.Equal(0, requests);
+    }
+
+    [Fact]
     public async Task An_idle_history_releases_its_changes_and_renderings_and_objects_keep_their_versions()
     {
         await using var cluster = await RealCluster.StartAsync(1);
@@ -183,10 +210,10 @@ public sealed class KindHistoryTests
         var index = new ClusterIndex(await cluster[0].LookAsync());
         var full = history.Advance(index);
         var shown = full.Find(name)!;
-        for (var sweep = 1; sweep < KindHistory.IdleSweeps; sweep++) history.Sweep(index);
+        for (var sweep = 1; sweep < KindHistory.IdleSweeps; sweep++) Assert.False(history.Sweep());
         Assert.Single(history.Since(empty.Number)!);
         Assert.Same(shown, full.Find(name));
-        history.Sweep(index);
+        Assert.True(history.Sweep());
         Assert.Null(history.Since(empty.Number));
         Assert.Empty(history.Since(full.Number)!);
         Assert.NotSame(shown, full.Find(name));
