@@ -101,6 +101,22 @@ public sealed class FreshAppTests(Workshop workshop)
         Assert.Equal("3.50.4", (await workshop.DotnetAsync(app, "out/SqliteApp.dll")).Trim());
     }
 
+    [Fact]
+    public async Task A_portable_publish_has_common_builds_of_SQLite_and_precompiled_code_for_this_machine_only()
+    {
+        var app = await workshop.NewAppAsync("web", "PortableApp", Readme.WebProgram);
+        await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);
+
+        var files = new DirectoryInfo(Path.Combine(app, "out")).GetFiles("*", SearchOption.AllDirectories);
+        var sqlite = files.Where(file => file.Name.Contains("e_sqlite3", StringComparison.Ordinal));
+        var precompiled = files.Where(file => file is { Name: "Gossip.Core.dll" or "Gossip.Node.dll", Directory.Name: "net11.0" });
+        Assert.Equal(
+            ["linux-arm64", "linux-musl-arm64", "linux-musl-x64", "linux-x64", "osx-arm64", "osx-x64", "win-arm64", "win-x64"],
+            sqlite.Select(file => file.Directory!.Parent!.Name).Order(StringComparer.Ordinal));
+        Assert.Equal([ReleaseTests.Runtime, ReleaseTests.Runtime], precompiled.Select(file => file.Directory!.Parent!.Parent!.Name));
+        Assert.InRange(files.Sum(file => file.Length), 1, 52_000_000);
+    }
+
     static IEnumerable<string> Unexpected(string folder, string app) =>
         from file in Directory.EnumerateFiles(folder, "*.dll", SearchOption.AllDirectories)
         let name = Path.GetFileNameWithoutExtension(file)
