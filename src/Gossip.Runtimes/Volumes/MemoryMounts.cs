@@ -42,16 +42,14 @@ static class MemoryMounts
     public static bool UnmountBelow(string folder, bool everywhere = false)
     {
         if (!Possible) return true;
-        var below = VolumeCalls.RealPath(folder) + "/";
+        var real = VolumeCalls.RealPath(folder);
+        var paths = MountTable.ReadBelow(real);
         // Later mounts may be inside earlier ones.
-        var paths = MountPoints().Reverse().ToList();
+        paths.Reverse();
         paths.ForEach(VolumeCalls.Unmount);
-        if (paths.Count > 0 && MountPoints().Any()) return false;
+        if (paths.Count > 0 && MountTable.ReadBelow(real).Count > 0) return false;
         if (everywhere) paths.ForEach(RemoveMountPoint);
         return true;
-
-        IEnumerable<string> MountPoints() =>
-            MountTable.Read().Select(mount => mount.Path).Where(path => path.StartsWith(below, StringComparison.Ordinal));
     }
 
     /// <summary>Linux then detaches whatever is mounted on it in any namespace.</summary>

@@ -18,6 +18,16 @@ static class MountTable
     /// <summary>In the order in which they were mounted.</summary>
     public static ImmutableArray<MountPoint> Read() => Parse(File.ReadAllText(Table));
 
+    /// <summary>The paths below a directory at which something is mounted, in the order in which they were mounted.</summary>
+    public static List<string> ReadBelow(string directory)
+    {
+        var prefix = directory + "/";
+        // Most lines are of other pods. One with a backslash must be parsed before its path can be compared.
+        var lines = File.ReadLines(Table).Where(line => line.Contains(prefix, StringComparison.Ordinal) || line.Contains('\\'));
+        return [.. lines.SelectMany(line => Parse(line)).Select(mount => mount.Path)
+            .Where(path => path.StartsWith(prefix, StringComparison.Ordinal))];
+    }
+
     /// <summary>Without the mounts that no path leads to, because another is mounted on them or on a directory above them.</summary>
     public static ImmutableArray<MountPoint> ReadUncovered() => Parse(WithoutCovered(File.ReadAllText(Table)));
 

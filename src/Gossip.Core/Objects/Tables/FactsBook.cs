@@ -26,6 +26,12 @@ sealed class FactsBook(KeyedSet<PodId, Slot> slots)
         return stray;
     }
 
+    /// <summary>The pods of a workload that have rows but no slot.</summary>
+    public IEnumerable<(PodId Pod, PodFacts Facts)> StraysOf(Uid workload) =>
+        from pod in strayIds.GetViewBetween(new PodId(workload, 0, 0), new PodId(workload, SlotKey.Whole, ulong.MaxValue))
+        where !strays[pod].IsEmpty
+        select (pod, strays[pod]);
+
     /// <summary>How many of a workload's keys, from the first, may have facts. A long Job has not begun most of its completions.</summary>
     public int CountBegun(CatalogObject workload)
     {

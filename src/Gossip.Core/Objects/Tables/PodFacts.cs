@@ -22,9 +22,6 @@ sealed class PodFacts
     public static ReadOnlySpan<byte> Yes => "1"u8;
     public static ReadOnlySpan<byte> Uncounted => "0"u8;
 
-    /// <summary><see cref="Garbage"/> knows of it as one without a slot.</summary>
-    public bool IsNoted { get; set; }
-
     /// <summary>A row that holds facts, to edit.</summary>
     public Uid? FactsRow => slotRows.IsEmpty ? null : slotRows[0].Uid;
 

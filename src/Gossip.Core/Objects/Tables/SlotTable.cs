@@ -26,7 +26,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     readonly FactsBook facts;
     readonly SlotNames names;
     readonly AdmissionBook admissions;
-    readonly HashSet<Slot> watched = [];
+    readonly WatchedSlots watched = new();
     readonly Garbage garbage;
     ITableObserver[] observers = [];
     bool loading = true;
@@ -110,11 +110,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <inheritdoc cref="AdmissionBook.HasAnyBut"/>
     internal bool TellsOfOthers(NodeId node) => admissions.HasAnyBut(node);
 
-    /// <summary>
-    /// Desired and unfinished slots that no live node holds: open, or standing on a node that is dead for less than
-    /// the grace. Only these can change by the mere passing of time, so a tick looks at no others. In order of id.
-    /// </summary>
-    public IEnumerable<Slot> Watching => watched.OrderBy(slot => slot.Id);
+    /// <inheritdoc cref="WatchedSlots"/>
+    public IEnumerable<Slot> Watching => watched.InOrder;
 
     /// <summary>Rows that nobody needs any more, for any node to remove.</summary>
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
@@ -271,7 +268,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 Dirty.AddRange(WatchedIds()); // rules between pods may mean others now, and let them go elsewhere
                 break;
             case KindRole.Claim: // the volumes of own pods, and of those that wait, may be elsewhere now
-                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.Select(slot => slot.Id))
+                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.All.Select(slot => slot.Id))
                     .Where(pod => Find(pod)?.Claims is not null));
                 break;
             case KindRole.PodMetadata when PodMetadataKind.RunOf(changed.Name) is { } run:
@@ -340,7 +337,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         {
             slot.OpenSince = replaced.OpenSince;
             slot.Facts = replaced.Facts;
-            Watch(replaced, false);
+            watched.Set(replaced, false);
         }
         else facts.Join(slot);
         if (replaced is null && slot.Facts is { } known) // its admissions were here before it
@@ -377,7 +374,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Dirty.Add(pod);
         var known = facts.Find(pod);
         var slot = Find(pod);
-        if (known is not null) garbage.Note(pod, known, isStray: slot is null);
+        if (known is not null) garbage.Note(pod, known);
         if (slot is null && known is { IsEmpty: true }) facts.Drop(pod, catalog.Find(pod.Workload));
         if (slot is null) return;
         known?.CopyTo(slot);
@@ -386,25 +383,18 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);
-        else Watch(slot, slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members));
+        else watched.Set(slot, slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members));
         if (!loading) UpdateOpenSince(slot, now.Monotonic);
-    }
-
-    void Watch(Slot slot, bool isWatched)
-    {
-        if (isWatched && !slot.IsWatched) watched.Add(slot);
-        if (slot.IsWatched && !isWatched) watched.Remove(slot);
-        slot.IsWatched = isWatched;
     }
 
     void Drop(Slot slot)
     {
         slots.Remove(slot);
         Tell(slot, null);
-        Watch(slot, false);
+        watched.Set(slot, false);
         catalog.Find(slot.Id.Workload)?.Slots.Remove(slot);
         names.Remove(slot);
         facts.Part(slot);
-        if (slot.Facts is { } left) garbage.Note(slot.Id, left, isStray: true);
+        if (slot.Facts is { } left) garbage.Note(slot.Id, left);
     }
 }
