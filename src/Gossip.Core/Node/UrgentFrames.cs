@@ -26,9 +26,13 @@ static class UrgentFrames
             // No lock is granted and no record is written until a new list of voters has exchanged these.
             MessageKind.RegisterPage or MessageKind.GrantPage => true,
             MessageKind.RegisterAsk or MessageKind.RegisterReply or MessageKind.ShardReport => true,
-            _ => false,
+            _ => IsOfWrite(frame.Span),
         };
     }
+
+    /// <summary>Whether a frame or a datagram begins with a message that a user's write waits for.</summary>
+    public static bool IsOfWrite(ReadOnlySpan<byte> payload) => payload.Length > Limits.EnvelopeHeader
+        && (MessageKind)payload[Limits.EnvelopeHeader] is MessageKind.HomeRequest or MessageKind.HomeResponse;
 
     /// <summary>If a deletion passed the repeat of a run's first write, that write would create the state again.</summary>
     static bool HasDeletion(ReadOnlyMemory<byte> messages)

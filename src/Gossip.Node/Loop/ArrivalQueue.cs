@@ -8,7 +8,8 @@ using Gossip.Core.Primitives;
 namespace Gossip.Node.Loop;
 
 /// <summary>
-/// The inputs that wait for a node's loop. Probes have a queue of their own, so that an ack never waits behind thousands of rows.
+/// The inputs that wait for a node's loop. Probes and the locks of writes have a queue of their own, so that an acknowledgement never
+/// waits behind thousands of rows, or behind its own timeout.
 /// Other inputs and urgent frames pass a backlog of frames in turns, so that leases and calls go on during a bulk transfer.
 /// Any thread may add; only the loop takes.
 /// </summary>
@@ -23,8 +24,8 @@ sealed class ArrivalQueue(TimeProvider time)
     /// <summary>A node gets a few probes a second, so this lasts for the longest turn.</summary>
     const int MaxProbes = 1024;
 
-    /// <summary>After so many bytes of frames, the other inputs that wait go first.</summary>
-    const int FrameBytesPerRound = 128 << 10;
+    /// <summary>After so many bytes of frames, the other inputs that wait go first. A write waits for seven such rounds in turn.</summary>
+    const int FrameBytesPerRound = 8 << 10;
 
     readonly ConcurrentQueue<Arrival> probes = [];
     readonly Channel<Arrival> others = Channel.CreateBounded<Arrival>(
@@ -72,7 +73,8 @@ sealed class ArrivalQueue(TimeProvider time)
     /// <summary>Copies the payload. False if there is no room, and the datagram is dropped.</summary>
     public bool TryAddDatagram(NodeAddress from, ReadOnlySpan<byte> payload)
     {
-        var isProbe = ProbeDatagrams.IsUrgent(payload);
+        // Writes may fill only half of the probes' queue.
+        var isProbe = ProbeDatagrams.IsUrgent(payload) || (UrgentFrames.IsOfWrite(payload) && probes.Count < MaxProbes / 2);
         if (isProbe ? probes.Count >= MaxProbes : others.Reader.Count >= MaxWaitingForDatagrams) return false;
         var rented = ArrayPool<byte>.Shared.Rent(payload.Length);
         payload.CopyTo(rented);

@@ -216,6 +216,19 @@ public sealed class NodeLoopTests : IAsyncDisposable
     }
 
     [Fact]
+    public void The_locks_of_writes_pass_other_inputs_and_leave_room_for_probes()
+    {
+        var arrivals = new ArrivalQueue(TimeProvider.System);
+        var grant = PingOf(1, "a");
+        grant[Limits.EnvelopeHeader] = (byte)MessageKind.HomeResponse;
+
+        Assert.True(arrivals.TryAddDatagram(NodeAddress.None, grant));
+        Assert.Equal(1, arrivals.ProbeCount);
+        while (arrivals.TryAddDatagram(NodeAddress.None, grant)) { }
+        Assert.True(arrivals.TryAddDatagram(NodeAddress.None, PingOf(2, "a")));
+    }
+
+    [Fact]
     public void A_datagram_passes_a_backlog_of_frames_which_keep_their_order()
     {
         var arrivals = new ArrivalQueue(TimeProvider.System);
