@@ -17,7 +17,7 @@ sealed class KubernetesOptions
     readonly Option<string[]> systems = ConvergenceCommand.Choice("--systems", "The systems to measure", ["gossip", "kubernetes"]);
     readonly Option<int[]> nodes = new("--nodes")
     {
-        Description = "Cluster sizes. Default: 50, 10 and 3 for placement, 10 for scale and deletion, 5 for memory and operations, else 50",
+        Description = "Cluster sizes. Default: 50, 10 and 3 for placement, 10 for scale, deletion and memory, 5 for operations, else 50",
         AllowMultipleArgumentsPerToken = true,
     };
     readonly Option<int?> pods = new("--pods") { Description = "The pods of a placement row. Default: 5000" };
@@ -73,8 +73,8 @@ sealed class KubernetesOptions
         return row switch
         {
             Comparison.Plain => [50, 10, 3],
-            Comparison.Scale or Comparison.Deletion => [10],
-            Comparison.Memory or Comparison.Operations => [5],
+            Comparison.Scale or Comparison.Deletion or Comparison.Memory => [10],
+            Comparison.Operations => [5],
             _ => [50],
         };
     }

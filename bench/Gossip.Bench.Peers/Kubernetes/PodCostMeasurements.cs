@@ -5,6 +5,9 @@ static class PodCostMeasurements
 {
     const string Namespace = "api/v1/namespaces/burst", Deployments = "apis/apps/v1/namespaces/burst/deployments";
 
+    /// <summary>On the loopback network.</summary>
+    const int AddressesOfNode = 8128;
+
     /// <summary>What the cluster does so long afterwards still counts.</summary>
     static readonly TimeSpan Settling = TimeSpan.FromSeconds(3);
 
@@ -31,6 +34,7 @@ static class PodCostMeasurements
     /// <summary>The last node is cordoned, so all pods are on other nodes than the one that is measured.</summary>
     public static async Task MemoryAsync(RunSettings settings, int nodes, int pods, Recorder record)
     {
+        if (pods * 11 / 10 / (nodes - 1) > AddressesOfNode) throw new InvalidOperationException($"{pods} pods need more --nodes");
         await using var cluster = await Cluster.StartEmptyAsync(settings, nodes, podsPerNode: pods * 11 / 10 / (nodes - 1));
         await cluster.SendAsync(HttpMethod.Patch, $"api/v1/nodes/n{nodes}", """{"spec": {"unschedulable": true}}""");
         await Task.Delay(Cluster.WarmUp + Settling);
