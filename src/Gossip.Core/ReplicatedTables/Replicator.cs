@@ -25,6 +25,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     readonly PeerLog peers;
     readonly WriterRanges ranges;
     readonly Row[] one = new Row[1];
+    readonly List<RowUpdate> pushed = [];
     readonly bool acceptsLoss;
     bool isStopping;
 
@@ -177,13 +178,14 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
 
     void OnPush(in RowPush push, in Message message, Turn turn)
     {
-        var updates = new List<RowUpdate>();
+        pushed.Clear(); // A malformed batch leaves its first updates.
         for (var reader = new MessagePackReader(push.Updates); !reader.End;)
         {
-            if (RowUpdate.TryRead(ref reader) is { } update) updates.Add(update);
+            if (RowUpdate.TryRead(ref reader) is { } update) pushed.Add(update);
             else replica.Quarantine(1);
         }
-        if (pusher.Accept(push, message, turn)) replica.Take(updates, turn);
+        if (pusher.Accept(push, message, turn)) replica.Take(pushed, turn);
+        pushed.Reset();
     }
 
     /// <summary>Takes rows and removals that a peer sent outside of gossip. Their writer spreads them.</summary>

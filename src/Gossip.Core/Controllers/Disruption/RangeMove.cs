@@ -34,9 +34,9 @@ sealed class RangeMove(
             return;
         }
         foreach (var admission in slots.AdmissionsOf(members.Self))
-            if (!admission.HasEnded && Ipv4.TryParse(admission.Status.Ip) is { } address && !own.Contains(address)
+            if (!admission.HasEnded && Ipv4.TryParse(admission.Ip) is { } address && !own.Contains(address)
                 && ranges.IsForPods(address) && (!inherited.Contains(address) || ranges.IsClaimed(address))
-                && admission.Status.Ip != members.Find(members.Self)!.Address.Host)
+                && admission.Ip != members.Find(members.Self)!.Address.Host)
             {
                 mover.Move(admission.Run, $"its address {address} is outside the node's range {own}", turn);
                 EndPodsWithLostAddresses(own, turn);

@@ -1,9 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tables;

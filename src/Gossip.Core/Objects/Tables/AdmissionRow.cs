@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;

@@ -1,6 +1,5 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
 

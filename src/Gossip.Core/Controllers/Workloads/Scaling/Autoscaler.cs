@@ -39,9 +39,13 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     /// <summary>A new or changed spec takes effect within a second.</summary>
     public void OnRow(in RowChange change, Turn turn)
     {
-        if (change.Kind != RowKind.Object || slots.Objects.Find(change.Uid) is not { } held || !IsAutoscaler(held)) return;
+        if (change.Kind == RowKind.Object && slots.Objects.Find(change.Uid) is { } held && IsAutoscaler(held))
+            OnAutoscaler(held, change.Before, turn);
+    }
+
+    void OnAutoscaler(CatalogObject held, Row? before, Turn turn)
+    {
         watches.GetValueOrDefault(held.Uid)?.Terms = null;
-        var before = change.Before;
         if (watches.ContainsKey(held.Uid) && !held.Row.Cells.Any(cell => IsSpec(cell) && before?[cell.Field]?.Dot != cell.Dot)) return;
         Schedule(held.Uid, Soon, turn);
         watches[held.Uid].Sampler?.Reset();
