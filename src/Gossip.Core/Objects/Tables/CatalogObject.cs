@@ -97,10 +97,9 @@ sealed class CatalogObject
     }
 
     /// <summary>Every slot of it that lives, in order of id; wanted or not.</summary>
-    internal SortedSlots Slots { get; } = new();
+    internal SortedSet<Slot> Slots { get; } = new(ById);
 
-    /// <summary>Of the slot that it got last, for the next one to share.</summary>
-    internal SlotShape? LastShape { get; set; }
+    static readonly Comparer<Slot> ById = Comparer<Slot>.Create(static (one, other) => one.Id.CompareTo(other.Id));
 
     /// <summary>What a register of the voters had when this copy was made; null for other objects.</summary>
     public StrongObject? Strong { get; private set; }
