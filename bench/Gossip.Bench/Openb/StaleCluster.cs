@@ -87,6 +87,5 @@ sealed class StaleCluster : IMemberList
         public bool Covers(Uid uid) => false;
         public IEnumerable<Row> Rows(RowKind kind) => [];
         public ulong Version => 0;
-        public ulong VersionOf(Uid uid) => 0;
     }
 }

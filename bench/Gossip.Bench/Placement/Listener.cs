@@ -31,7 +31,6 @@ sealed class Listener : ITables
     public bool Covers(Uid uid) => table.Context.Covers(uid.Birth);
     public IEnumerable<Row> Rows(RowKind kind) => table.Rows(kind);
     public ulong Version => table.Version;
-    public ulong VersionOf(Uid uid) => table.VersionOf(uid);
     public int Slots => slots.Slots.Count;
 
     public static byte[] Encode(Row row)

@@ -25,7 +25,6 @@ sealed class OneTable : ITables, IRowWriter
     public bool Covers(Uid uid) => table.Context.Covers(uid.Birth);
     public IEnumerable<Row> Rows(RowKind kind) => table.Rows(kind);
     public ulong Version => table.Version;
-    public ulong VersionOf(Uid uid) => table.VersionOf(uid);
     public Stamp Tick(Now now) => new(stamp += 1 << 16);
 
     public Uid Create(RowKind kind, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null)

@@ -329,13 +329,13 @@ sealed class NodeMachine
                 trace?.OnRow(change);
                 foreach (var part in rowObservers) part.OnRow(change, turn);
             }
-            Tables.Changes.Clear();
+            Tables.Changes.Reset();
             dirty.AddRange(Slots.Dirty);
-            Slots.Dirty.Clear();
+            Slots.Dirty.Reset();
             foreach (var part in slotObservers) part.OnSlots(dirty, turn);
             foreach (var pod in dirty)
                 foreach (var part in slotObservers) part.OnSlot(pod, turn);
-            dirty.Clear();
+            dirty.Reset();
             foreach (var config in Slots.DirtyConfig)
                 foreach (var part in slotObservers) part.OnConfig(config, turn);
             Slots.DirtyConfig.Clear();

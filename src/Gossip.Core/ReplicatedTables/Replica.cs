@@ -114,7 +114,7 @@ sealed class Replica
             if (outcome != MergeOutcome.Changed) continue;
             changed.Add(rows[i]);
             Changes.Add(change);
-            foreach (var cell in rows[i]) Clock.Observe(cell.Stamp, turn.Wall);
+            for (var cell = rows[i].GetEnumerator(); cell.MoveNext();) Clock.Observe(cell.Stamp, turn.Wall);
         }
         if (changed.Count > 0) Journal.PeerRows(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(changed), turn);
         if (isNews && changed.Count <= NewsMost)

@@ -25,6 +25,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     readonly PeerLog peers;
     readonly WriterRanges ranges;
     readonly Row[] one = new Row[1];
+    readonly List<RowUpdate> pushed = [];
     readonly bool acceptsLoss;
     bool isStopping;
 
@@ -97,7 +98,6 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     public bool Covers(Uid uid) => replica.Table.Context.Covers(uid.Birth);
     public IEnumerable<Row> Rows(RowKind kind) => replica.Table.Rows(kind);
     public ulong Version => replica.Table.Version;
-    public ulong VersionOf(Uid uid) => replica.Table.VersionOf(uid);
 
     /// <summary>Has the rows of different namespaces take turns when pushes queue up.</summary>
     public void ShareFairlyBy(Func<Row, string> namespaceOf) => pusher.NamespaceOf = namespaceOf;
@@ -178,13 +178,14 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
 
     void OnPush(in RowPush push, in Message message, Turn turn)
     {
-        var updates = new List<RowUpdate>();
+        pushed.Clear(); // A malformed batch leaves its first updates.
         for (var reader = new MessagePackReader(push.Updates); !reader.End;)
         {
-            if (RowUpdate.TryRead(ref reader) is { } update) updates.Add(update);
+            if (RowUpdate.TryRead(ref reader) is { } update) pushed.Add(update);
             else replica.Quarantine(1);
         }
-        if (pusher.Accept(push, message, turn)) replica.Take(updates, turn);
+        if (pusher.Accept(push, message, turn)) replica.Take(pushed, turn);
+        pushed.Reset();
     }
 
     /// <summary>Takes rows and removals that a peer sent outside of gossip. Their writer spreads them.</summary>

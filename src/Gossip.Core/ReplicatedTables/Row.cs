@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Replication;
@@ -49,11 +50,15 @@ sealed record Row
     readonly byte[] bytes = [];
 
     /// <param name="cells">In ordinal order of field, each field once. <see cref="Fields.Birth"/> is always there.</param>
-    public Row(Uid uid, RowKind kind, ImmutableArray<Cell> cells)
+    public Row(Uid uid, RowKind kind, ImmutableArray<Cell> cells) : this(uid, kind, cells.AsSpan()) { }
+
+    /// <inheritdoc cref="Row(Uid, RowKind, ImmutableArray{Cell})"/>
+    [OverloadResolutionPriority(1)]
+    public Row(Uid uid, RowKind kind, ReadOnlySpan<Cell> cells)
     {
         Uid = uid;
         Kind = kind;
-        Cells = cells;
+        bytes = CellReader.Pack(uid.Birth.Writer, cells);
     }
 
     public Uid Uid { get; init; }

@@ -22,7 +22,7 @@ sealed class RowTable
     public const int Shards = 128;
 
     /// <param name="Mark">Each session of a repair compares those of all rows, in one turn.</param>
-    readonly record struct Held(Row Row, ulong Version, ulong Mark);
+    readonly record struct Held(Row Row, ulong Mark);
 
     readonly SortedList<Uid, Held>[] shards = new SortedList<Uid, Held>[Shards]; // each is small: an array is nearer than a tree
     readonly ulong[] hashes = new ulong[Shards];
@@ -58,7 +58,6 @@ sealed class RowTable
     public static int ShardOf(Uid uid) => (int)(StableHash.Mix(uid.Birth.Writer.Value, uid.Birth.Seq) % Shards);
 
     public Row? Find(Uid uid) => shards[ShardOf(uid)].TryGetValue(uid, out var held) ? held.Row : null;
-    public ulong VersionOf(Uid uid) => shards[ShardOf(uid)].TryGetValue(uid, out var held) ? held.Version : 0;
 
     /// <summary>The rows of a kind, in order of uid: sorted for whoever asks, which is seldom.</summary>
     public IEnumerable<Row> Rows(RowKind kind) => Unordered.Where(row => row.Kind == kind).OrderBy(row => row.Uid).ToArray();
@@ -108,7 +107,8 @@ sealed class RowTable
         Toggle(shard, row.Uid, mark);
         if (before is null) Count++;
         else Toggle(shard, row.Uid, before.Mark());
-        shards[shard][row.Uid] = new Held(row, ++Version, mark);
+        shards[shard][row.Uid] = new Held(row, mark);
+        Version++;
         return row;
     }
 

@@ -154,7 +154,7 @@ sealed class TargetGuard
             from pod in view.PodIndex.Placed
             where !pod.Template.HostNetwork
             from run in pod.Admissions
-            where run.Status.Phase is PodPhase.Pending or PodPhase.Running
+            where run.Phase is PodPhase.Pending or PodPhase.Running
             let machine = machines.GetValueOrDefault(run.Node, "")
             let address = Ipv4.TryParse(run.Status.Ip)
             // Another machine's loopback address means a different pod here.

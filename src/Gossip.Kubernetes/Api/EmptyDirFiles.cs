@@ -17,7 +17,7 @@ static class EmptyDirFiles
         var candidates =
             from pod in view.Pods
             from placement in pod.Admissions
-            where placement.Node == node.Id && !placement.Status.HasEnded
+            where placement.Node == node.Id && !placement.HasEnded
             from volume in pod.Template.Volumes.OfType<EmptyDirVolume>()
             where IsWritable(volume, pod.Template) && !IsTmpfs(volume, pod.Template)
             select (placement.Identity.Uid, Request: new FilesQuestion(new(placement.Run, pod.Template.RuntimeClass), volume.Name));

@@ -133,7 +133,9 @@ sealed class PodKind : ServedKind
     /// <summary>Checks the labels and the most used fields, which takes a hundredth of the time that rendering does.</summary>
     bool MayMatch(PodView pod, Choice choice, ClusterIndex cluster)
     {
-        if (!choice.Fields.Allows("status.phase", pod.Phase.ToString()) || !choice.Fields.Allows("status.podIP", pod.Ip)) return false;
+        if (!choice.Fields.Allows("status.phase", pod.Phase.ToString())) return false;
+        // An address is decoded each time that it is read.
+        if (choice.Fields.Mentions("status.podIP") && !choice.Fields.Allows("status.podIP", pod.Ip)) return false;
         // A template may name a node, which is then shown before that node has the pod.
         if (!choice.Fields.Allows("spec.nodeName", pod.NodeName.Length > 0 ? pod.NodeName : pod.Template.NodeName)) return false;
         if (choice.Labels.IsEmpty) return true;

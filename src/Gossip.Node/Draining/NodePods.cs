@@ -54,7 +54,7 @@ sealed record NodePods(
         from held in pod.Admissions
         where held.Node == node
         // An evicted pod's containers exit before its files and mounts are removed.
-        where held.Status.Phase is PodPhase.Pending or PodPhase.Running || held.Status.Draining
+        where held.Phase is PodPhase.Pending or PodPhase.Running || held.IsDraining
             || held.Status.Reason is PodReasons.Evicted or PodReasons.Rebalanced
         let other = pod.Others.FirstOrDefault(run => run.Placement.Uid == held.Uid)
         let needs = IsPinned(pod) ? [] : DependenciesOf(pod, view).Intersect(pinned)
@@ -67,18 +67,18 @@ sealed record NodePods(
             Leaves: other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),
             IgnoresCordon: pod.Template.NamesNode || pod.Template.Tolerates(Taint.Cordon),
             HasEmptyDir: pod.Template.Volumes.Any(volume => volume is EmptyDirVolume),
-            HasReplacement: pod.Admissions.Any(run => run.IsReplacing(held) && !run.Status.HasEnded),
-            Ready: held.Status.Ready,
+            HasReplacement: pod.Admissions.Any(run => run.IsReplacing(held) && !run.HasEnded),
+            Ready: held.IsReady,
             IsPinned: pod.IsPinned,
             MustNotRepeat: pod.MustNotRepeat,
             Owner: pod.Owner.ToString(),
             Needs: [.. needs.Select(owner => owner.ToString())],
             NextNode: NextNodeOf(pod, held, view),
-            Phase: held.Status.Phase.ToString());
+            Phase: held.Phase.ToString());
 
     static string NextNodeOf(PodView pod, Admission held, ClusterView view)
     {
-        var next = pod.Admissions.LastOrDefault(run => run.Run.Epoch > held.Run.Epoch && run.Node != held.Node && !run.Status.HasEnded);
+        var next = pod.Admissions.LastOrDefault(run => run.Run.Epoch > held.Run.Epoch && run.Node != held.Node && !run.HasEnded);
         return view.Nodes.FirstOrDefault(node => node.Member.Id == next?.Node)?.Member.Name ?? "";
     }
 

@@ -150,7 +150,7 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
         foreach (var pod in view.Pods)
         {
             if (pod.Template.RuntimeClass != RuntimeNames.InProcess
-                || pod.Admissions.All(admission => admission.Node != view.Self || admission.Status.HasEnded))
+                || pod.Admissions.All(admission => admission.Node != view.Self || admission.HasEnded))
                 continue;
             had.Add(pod.Id);
             hasEnded = false;

@@ -156,6 +156,8 @@ sealed class LogWriter
         if (writing.Length == 0 && work is { Snapshot: null, Forgets: false } && !isFull)
         {
             store.Verify();
+            store.Shrink();
+            writing.Shrink();
             return;
         }
         if (raisesFormat) store.RaiseFormat();

@@ -101,6 +101,8 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
 
     public void Verify() => Watch?.Verify();
 
+    public void Shrink() => unwritten.Shrink();
+
     public void Compact(ReadOnlySpan<byte> snapshot)
     {
         Check.That(log is not null && !faulted);

@@ -57,6 +57,12 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
 
     public void Compact(ReadOnlySpan<byte> snapshot) => inner.Compact(seal!.Close(snapshot));
     public void Sync() => inner.Sync();
+    public void Shrink()
+    {
+        buffer.Shrink();
+        inner.Shrink();
+    }
+
     public void Verify() => inner.Verify();
     public bool TryReserve() => inner.TryReserve();
     public void ForgetDamage() => inner.ForgetDamage();

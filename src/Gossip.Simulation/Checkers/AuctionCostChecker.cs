@@ -38,7 +38,7 @@ internal sealed class AuctionCostChecker(World world) : Checker(world, "A6")
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change is not { Before: null, After: { Kind: RowKind.Admission } row } || PodFacts.ReadNode(row) != node.Id) return;
-        if (PodFacts.Read(row, null) is { Run.Pod: var pod } && waiting.Remove(pod, out var messages)) placed.TryAdd(pod, messages);
+        if (Admission.Read(row) is { Run.Pod: var pod } && waiting.Remove(pod, out var messages)) placed.TryAdd(pod, messages);
     }
 
     void Charge(PodRun[] runs)

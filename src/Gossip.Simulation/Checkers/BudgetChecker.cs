@@ -16,7 +16,7 @@ internal sealed class BudgetChecker(World world) : CalmChecker(world, "D1")
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change.After is not { } row) return;
-        if (row.Kind == RowKind.Admission && disrupted.Count > 0 && PodFacts.Read(row, null) is { Status.Ready: true } ready
+        if (row.Kind == RowKind.Admission && disrupted.Count > 0 && Admission.Read(row) is { IsReady: true } ready
             && disrupted.TryGetValue(ready.Run.Pod, out var least) && ready.Run.Epoch >= least) disrupted.Remove(ready.Run.Pod);
         if (row.Kind != RowKind.Slot || row[Fields.LeastEpoch] is not { } cell || cell.Value.Span is not [(byte)RunEnd.Evicted]) return;
         if (change.Before?[Fields.LeastEpoch]?.Generation >= cell.Generation || PodFacts.ReadPod(row) is not { } pod) return;

@@ -56,8 +56,8 @@ internal sealed class GangChecker(World world) : Checker(world, "A11")
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change.Kind != RowKind.Admission) return;
-        var gone = change.After is { } left ? PodFacts.Read(left, null) : change.Before is { } last ? PodFacts.Read(last, null) : null;
-        if (gone?.Node == node.Id && (change.After is null || gone.Status.Draining)) Left(node, gone.Run.Pod);
+        var gone = change.After is { } left ? Admission.Read(left) : change.Before is { } last ? Admission.Read(last) : null;
+        if (gone?.Node == node.Id && (change.After is null || gone.IsDraining)) Left(node, gone.Run.Pod);
     }
 
     void Left(SimNode node, PodId pod)

@@ -47,6 +47,6 @@ internal sealed class ListedPodChecker(World world) : Checker(world, "L3")
         // Others have removed its rows while the node was away. It is stopped at once, like a pod that was deleted by force.
         if (slot?.Admissions.FirstOrDefault(one => one.Run == run && one.Node == node.Id) is not { } own) return pod.Stopping;
         var standing = slots.Standing(slot, node.Now.Monotonic) ?? (slot.IsDesired ? null : slots.Runs.Remaining(slot));
-        return standing == own || own.Status.HasEnded || slots.Runs.Beside(slot, standing).Any(other => other.Placement == own);
+        return standing == own || own.HasEnded || slots.Runs.Beside(slot, standing).Any(other => other.Placement == own);
     }
 }

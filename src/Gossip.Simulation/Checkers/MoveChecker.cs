@@ -24,8 +24,8 @@ internal sealed class MoveChecker(World world) : Checker(world, "D4")
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change is not { Kind: RowKind.Admission, After: { } row } || PodFacts.ReadNode(row) != node.Id) return;
-        if (PodFacts.Read(row, null) is not { IsMove: true } copy) return;
-        if (copy.Status.Ready) wasReady.Add(copy.Run);
+        if (Admission.Read(row) is not { IsMove: true } copy) return;
+        if (copy.IsReady) wasReady.Add(copy.Run);
         if (node.Machine!.Slots.Find(copy.Run.Pod) is { } slot && MustRunOnce(slot)) Violated(node, $"takes a second copy of {slot.Name}");
     }
 

@@ -18,7 +18,7 @@ internal sealed class OvercommitChecker(World world) : Checker(world, "A1")
     public override void RowChanged(SimNode node, in RowChange change)
     {
         if (change is { Before: null, After: { Kind: RowKind.Admission } row }
-            && PodFacts.Read(row, null) is { Birth.Devices: { } grant } own && own.Node == node.Id)
+            && Admission.Read(row) is { Birth.Devices: { } grant } own && own.Node == node.Id)
             grants[(node.Index, own.Run)] = grant;
     }
 

@@ -57,7 +57,7 @@ internal sealed class RolloutChecker(World world) : CalmChecker(world, "W1")
     bool IsAvailable(Slot slot)
     {
         foreach (var admission in slot.Admissions)
-            if (admission.Status.Ready && admission.Run.Epoch >= slot.LeastEpoch && World.NodeOf(admission.Node) is { IsUp: true } owner
+            if (admission.IsReady && admission.Run.Epoch >= slot.LeastEpoch && World.NodeOf(admission.Node) is { IsUp: true } owner
                 && owner.Runtime.Pods.TryGetValue(admission.Run, out var pod)
                 && (!pod.Stopping || owner.Machine!.Slots.Find(slot.Id)?.LeastEpoch > admission.Run.Epoch))
                 return true;

@@ -30,7 +30,7 @@ internal sealed class RunNameChecker(World world) : Checker(world, "L2")
     public override void Performed(SimNode node, PodCommand command)
     {
         if (command is not PreparePod || node.Machine!.Slots.Find(command.Pod.Pod) is not { } slot || !RunTags.KeepsName(slot)) return;
-        foreach (var earlier in slot.Admissions.Where(run => run.Run.Epoch < command.Pod.Epoch && !run.Status.HasEnded))
+        foreach (var earlier in slot.Admissions.Where(run => run.Run.Epoch < command.Pod.Epoch && !run.HasEnded))
         {
             var isUp = World.NodeOf(earlier.Node)?.Runtime.Pods.GetValueOrDefault(earlier.Run) is { IsAnythingUp: true };
             if (isUp && !slot.Template.IsSingleton && node.Machine.Members.Find(earlier.Node) is { IsLive: true })

@@ -134,7 +134,7 @@ internal static class ClusterState
             if (!slot.IsDesired && copies > 0)
                 return new Shortcoming("A4", observer, $"{slot.Name} is not desired and still admitted: {Tell(world, slot)}");
             // what ended stays written down
-            if (!slot.IsDesired || slot.Succeeded || slot.Admissions.Any(admission => admission.Status.HasEnded)) continue;
+            if (!slot.IsDesired || slot.Succeeded || slot.Admissions.Any(admission => admission.HasEnded)) continue;
             if (slot.LacksVoters) continue; // The client gave up while no node was up.
             if (HasFailedOnce(slot) || WaitsForLostMachine(world, observer, slot)) continue;
             if (!FitsSomewhere(world, slot))
@@ -158,7 +158,7 @@ internal static class ClusterState
                 continue;
             if (!Runs(world, held))
                 return new Shortcoming("A3", observer, $"{slot.Name} is admitted and does not run: {Tell(world, slot)}");
-            if (!held.Status.Ready)
+            if (!held.IsReady)
                 return new Shortcoming("A3", observer, $"{slot.Name} runs and is not ready: {held.Status.Reason} {Tell(world, slot)}");
         }
         return null;
@@ -215,7 +215,7 @@ internal static class ClusterState
         var observer = machines.FirstOrDefault(node => node.IsUp);
         if (observer is null) return null;
         foreach (var slot in observer.Machine!.Slots.Slots)
-            if (slot.IsDesired && !slot.Succeeded && !slot.Admissions.Any(admission => admission.Status.HasEnded)
+            if (slot.IsDesired && !slot.Succeeded && !slot.Admissions.Any(admission => admission.HasEnded)
                 && machines.Any(node => node.IsUp && Fits(node, slot))
                 && !machines.Any(node => node.Runtime.Pods.Any(pod => pod.Key.Pod == slot.Id && pod.Value.Runs)))
                 return new Shortcoming("A4", observer, $"{slot.Name} has no copy on this side");
@@ -270,7 +270,7 @@ internal static class ClusterState
     {
         var node = world.NodeOf(admission.Node);
         return $"{node?.Config.Card.Name} epoch {admission.Run.Epoch} rank {admission.Status.Rank} "
-            + $"{admission.Status.Phase}{(admission.Status.Ready ? " ready" : "")}{(admission.Status.Draining ? " draining" : "")}"
+            + $"{admission.Phase}{(admission.IsReady ? " ready" : "")}{(admission.IsDraining ? " draining" : "")}"
             + $"{(Runs(world, admission) ? " runs" : " does not run")}: {string.Join(", ", admission.Status.Containers.Select(Tell))}";
     }));
 

@@ -45,7 +45,7 @@ internal static class HardRules
     static IEnumerable<Placed> On(SimNode node) =>
         from slot in node.Machine!.Slots.Slots
         from admission in slot.Admissions
-        where admission.Node == node.Id && !admission.Status.Draining && admission.Run.Epoch >= slot.LeastEpoch
+        where admission.Node == node.Id && !admission.IsDraining && admission.Run.Epoch >= slot.LeastEpoch
         select new Placed(node, slot, admission);
 
     static string? AgainstNode(Placed one)

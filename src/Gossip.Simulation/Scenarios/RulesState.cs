@@ -115,7 +115,7 @@ internal static class RulesState
         slot.Workload.Kind == StatefulSetKind.Kind && slot.Id.Ordinal > 0
         && admission.Status.Containers.Any(container => container.Reason == PodReasons.WaitingForHandover)
         && observer.Machine!.Slots.Find(slot.Id with { Key = slot.Id.Ordinal - 1 }) is { } below
-        && !below.Admissions.Any(other => other.Status.Ready);
+        && !below.Admissions.Any(other => other.IsReady);
 
     /// <summary>A4, after heal and quiet: whatever has a place has one, and is ready there.</summary>
     static Shortcoming? Copies(World world)
@@ -131,7 +131,7 @@ internal static class RulesState
                     $"{slot.Name} is admitted {held.Length} times, desired {slot.IsDesired}, gated {slot.IsGated}: "
                     + $"{ClusterState.Tell(world, slot)}");
             if (WaitsForLowerOrdinal(observer, slot, held[0])) continue;
-            if (!held[0].Status.Ready || !world.NodeOf(held[0].Node)!.Runtime.Pods.TryGetValue(held[0].Run, out var pod) || !pod.Runs)
+            if (!held[0].IsReady || !world.NodeOf(held[0].Node)!.Runtime.Pods.TryGetValue(held[0].Run, out var pod) || !pod.Runs)
                 return new Shortcoming(
                     IsPlacedSingly(slot, observer) ? "A3" : "A11", observer,
                     $"{slot.Name} is admitted and does not run: {held[0].Status.Reason} {ClusterState.Tell(world, slot)}");

@@ -89,7 +89,7 @@ internal static class SimGangs
             if (!node.IsUp) continue;
             foreach (var id in gang.Members.Keys)
                 foreach (var admission in node.Machine!.Slots.Find(id)?.Admissions ?? [])
-                    if (!admission.Status.Draining && (admission.Node == node.Id || world.NodeOf(admission.Node) is { IsUp: false }))
+                    if (!admission.IsDraining && (admission.Node == node.Id || world.NodeOf(admission.Node) is { IsUp: false }))
                         admitted.Add(id);
         }
         return admitted.Count;

@@ -25,7 +25,7 @@ internal static class MoveMutants
         new("move: a budget does not limit moves", "Disruption/SurgeLimits.ByBudget", "!slot.Budgets.IsHealthy", "true", Safety),
         new("move: a quota does not limit moves", "Tables/Quotas/QuotaBook.WhyNoRoom", "slot.Workload.Namespace", "\"\"", Safety),
         new("move: a node without figures gets a pod", "Moves/MoveCriteria.LacksFigures", "load.IsMeasured", "false", Safety),
-        new("move: a lost award counts", "Moves/MoveLog.OnSlot", "run.IsMove && run.Run.Epoch == award.Next", "true", Safety),
+        new("move: a lost award counts", "Moves/MoveLog.OnAwardedSlot", "run.IsMove && run.Run.Epoch == award.Next", "true", Safety),
         new("move: an opt-out is ignored", "Moves/Mobility.WhyOptedOut", "Choice == false", "false", Safety),
         new("move: a drain stops a pod whose replacement failed", "Moves/DrainMover.End", "progress.FailedOn.Count > 0", "false", Safety),
     ];

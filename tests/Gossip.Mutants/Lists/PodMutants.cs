@@ -31,7 +31,7 @@ internal static class PodMutants
         new("a pod is ready before it listens", "Pods/Probing/ListenCheck.Take",
             "hasPassed = passed;", "hasPassed = true;", "FreePortTests"),
         new("an ended pod's admission stays", "Pods/Ending/PodEnder.Forget",
-            "if (pod.Admission.Row is { } row) rows.Withdraw(row, turn);", ""),
+            "if (pod.Admission.Row is { } row) rows.Withdraw(row, turn, mayWait);", "_ = mayWait;"),
         new("a success is not declared", "Pods/Ending/PodEnder.Finish", "rows.Declare(pod.Run.Pod, Fields.Succeeded, turn);", ";"),
         new("files of a claim deleted in an absence are removed", "Pods/Ending/VolumeReclaimer.OnQuestion",
             "deletions.SawDeletion(claim, turn.Monotonic)", "true", "ReleasedVolumeTests"),

@@ -20,7 +20,7 @@ internal static class TableMutants
             "member.State == MemberState.Dead && IsBefore(member.Since + grace, now)", "member.State == MemberState.Dead"),
         new("the dead have no grace", "Tables/NodeBook.Answers",
             "member.State == MemberState.Dead && IsBefore(member.Since + grace, now)", "false"),
-        new("an admission that drains stands", "Tables/Slot.Counts", "!admission.Status.Draining", "true"),
+        new("an admission that drains stands", "Tables/Slot.Counts", "!admission.IsDraining", "true"),
         new("a view does not follow the end of a grace", "View/ViewBuilder.BuildFull", "now.Monotonic >= pods.TurnsAt", "false"),
         new("a view keeps its pods whatever changed", "View/ViewBuilder.OnSlot", "pods.Note(pod);", ""),
         new("a view keeps an object that was edited", "View/ObjectViews.IsSame", "before.Version == now.Version", "true"),

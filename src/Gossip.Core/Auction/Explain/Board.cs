@@ -18,7 +18,7 @@ namespace Gossip.Core.Explain;
 /// </summary>
 sealed class Board
 {
-    readonly SlotSet<PodId> slots = new(slot => slot.Id);
+    readonly KeyedSet<PodId, Slot> slots = new(slot => slot.Id);
     readonly Dictionary<NodeId, BoardNode> byId = [];
     readonly PlacedPods placed;
     readonly Func<ObjectName, string?> nodeOfClaim;
@@ -140,7 +140,7 @@ sealed class Board
     }
 
     BoardNode? HolderOf(Admission admission) =>
-        admission.Status.HasEnded ? null : byId.GetValueOrDefault(admission.Node);
+        admission.HasEnded ? null : byId.GetValueOrDefault(admission.Node);
 
     static string? NodeOfClaim(ObjectName name, ClusterView view) =>
         view.ObjectIndex.Named(name).LastOrDefault(held => !held.Deleting && !held.NameConflict) is { } claim
@@ -172,11 +172,8 @@ sealed class Board
     {
         var last = Epoch.None;
         foreach (var admission in pod.Admissions) last = Epoch.Max(last, admission.Run.Epoch);
-        return new Slot
+        return new Slot(pod.Id, pod.Owner, pod.Template)
         {
-            Id = pod.Id,
-            Workload = pod.Owner,
-            Template = pod.Template,
             InitialLabels = pod.Labels,
             IsDesired = !pod.Deleting,
             Admissions = pod.Admissions,
@@ -216,7 +213,7 @@ sealed class BoardNode(Member member, NodeSettings settings)
     {
         var tenants = new List<Tenant>(residents.Count);
         foreach (var (slot, admission) in residents)
-            tenants.Add(Tenant.Of(admission, slot, !slot.IsDesired || admission.Status.Draining || admission.Run.Epoch < slot.LeastEpoch));
+            tenants.Add(Tenant.Of(admission, slot, !slot.IsDesired || admission.IsDraining || admission.Run.Epoch < slot.LeastEpoch));
         return tenants;
     }
 
@@ -234,7 +231,7 @@ sealed class BoardNode(Member member, NodeSettings settings)
     public void Release(Slot slot, Admission admission)
     {
         if (!residents.Remove((slot, admission))) return;
-        Load = Load.Without(admission.Status.Use ?? default, slot.Template.Requests);
+        Load = Load.Without(admission.Use ?? default, slot.Template.Requests);
         GiveBack(slot, admission.Devices);
     }
 

@@ -112,7 +112,7 @@ static class Why
         foreach (var copy in pod.Admissions)
             if (IsReplacement(copy, pod) && view.Nodes.Any(node => node.Member.Id == copy.Node && node.Member.IsLive))
                 return new(MoveState.Moving, pod.NodeName, NameIn(view, copy.Node), last?.To == copy.Run.Epoch ? last.Why : "");
-        if (pod.Standing is { Status.Ready: false } own && pod.Admissions.FirstOrDefault(own.IsReplacing) is { } old)
+        if (pod.Standing is { IsReady: false } own && pod.Admissions.FirstOrDefault(own.IsReplacing) is { } old)
             return new(MoveState.Moving, NameIn(view, old.Node), pod.NodeName, last?.To == own.Run.Epoch ? last.Why : "");
         if (last is null || last.From != pod.Run.Epoch && last.To != pod.Run.Epoch) return null;
         if (pod.NodeName == last.Node) return new(MoveState.Stayed, last.Node, "", last.Why);
@@ -136,7 +136,7 @@ static class Why
         return why is null ? null : new(MoveState.Moved, from, pod.NodeName, why);
     }
 
-    static bool IsReplacement(Admission copy, PodView pod) => pod.Standing is { } shown && copy.IsReplacing(shown) && !copy.Status.Draining;
+    static bool IsReplacement(Admission copy, PodView pod) => pod.Standing is { } shown && copy.IsReplacing(shown) && !copy.IsDraining;
 
     static string NameIn(ClusterView view, NodeId node)
     {
@@ -278,6 +278,6 @@ static class Why
         foreach (var admission in pod.Admissions)
             if (admission.Uid != pod.Standing?.Uid && !(move is { State: MoveState.Moving } && IsReplacement(admission, pod)))
                 yield return $"also placed on {nameOf(admission.Node)}, "
-                    + $"run {admission.Run.Epoch}{(admission.Status.Draining ? ", draining" : "")}";
+                    + $"run {admission.Run.Epoch}{(admission.IsDraining ? ", draining" : "")}";
     }
 }

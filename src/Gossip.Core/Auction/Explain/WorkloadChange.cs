@@ -80,5 +80,5 @@ sealed class WorkloadChange
     }
 
     static Slot NewSlot(ObjectName workload, PodId id, PodTemplate template) =>
-        new() { Id = id, Workload = workload, Template = template, IsDesired = true };
+        new(id, workload, template) { IsDesired = true };
 }

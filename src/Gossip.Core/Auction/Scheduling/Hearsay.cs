@@ -59,7 +59,7 @@ sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
         HashSet<HostPort> ports = [];
         foreach (var placement in slots.AdmissionsOf(node))
             if (slots.Find(placement.Run.Pod) is { IsDesired: true, Template.HostPorts.IsDefaultOrEmpty: false } slot
-                && slot.Counts(placement) && !placement.Status.HasEnded) ports.UnionWith(slot.Template.HostPorts);
+                && slot.Counts(placement) && !placement.HasEnded) ports.UnionWith(slot.Template.HostPorts);
         return ports;
     }
 

@@ -39,7 +39,7 @@ sealed class PartitionBids(Catalog objects, IMemberList members)
     {
         foreach (var placement in slot.Admissions)
         {
-            if (placement.Status.HasEnded || placement.Node == self.Id) continue;
+            if (placement.HasEnded || placement.Node == self.Id) continue;
             if (isReturning || MayBeBehindPartition(placement.Node))
                 return new(Rejection.Behind, "is a guest, and cannot tell yet whether the pod's node is lost");
         }

@@ -31,7 +31,7 @@ sealed class AddressMove(SlotTable slots, IMemberList members, MoveReasons reaso
         if (former.Count == 0 || mover.IsMoving || turn.Monotonic < next) return;
         next = turn.Monotonic + Interval;
         foreach (var admission in slots.AdmissionsOf(members.Self))
-            if (!admission.Status.HasEnded && former.Contains(admission.Status.Ip))
+            if (!admission.HasEnded && former.Contains(admission.Status.Ip))
             {
                 mover.Move(admission.Run, $"its node no longer has the address {admission.Status.Ip}", turn);
                 return;

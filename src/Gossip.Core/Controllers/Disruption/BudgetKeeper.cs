@@ -62,7 +62,7 @@ sealed class BudgetKeeper(
                 : (EvictionVerdict.NotYet, "the node that tracks its disruption budget has not seen it yet");
         if (PodJudge.IsOver(slot, run.Epoch)) return (EvictionVerdict.Granted, "");
         if (IsSpare(slot, run)) return (EvictionVerdict.Granted, "");
-        if (slot.GreatestEpoch < run.Epoch || runs && PodJudge.First(slot, members)?.Status.Phase is not PodPhase.Running)
+        if (slot.GreatestEpoch < run.Epoch || runs && PodJudge.First(slot, members)?.Phase is not PodPhase.Running)
             return (EvictionVerdict.NotYet, "the node that tracks its disruption budget has not seen it running yet");
         var doubtful = BudgetBook.Of(slot) is [var guard] ? Doubtful(guard, slot, now.Monotonic) : 0;
         var judged = budgets.Judge(slot, doubtful);
@@ -77,7 +77,7 @@ sealed class BudgetKeeper(
 
     /// <summary>The new run of a move, which serves nobody yet. Budgets count the old one.</summary>
     bool IsSpare(Slot slot, PodRun run) => PodJudge.First(slot, members) is { } first
-        && slot.Admissions.Any(other => other.Run == run && other.IsReplacing(first) && !other.Status.Ready);
+        && slot.Admissions.Any(other => other.Run == run && other.IsReplacing(first) && !other.IsReady);
 
     /// <summary>
     /// What is not to be counted upon: granted and not yet in the tables; or healthy by the word of a node that has only just come (back),

@@ -39,7 +39,7 @@ sealed class DiskEvacuation(
     {
         foreach (var admission in slots.AdmissionsOf(members.Self))
         {
-            if (admission.Status.HasEnded || slots.Find(admission.Run.Pod) is not { IsDesired: true } slot) continue;
+            if (admission.HasEnded || slots.Find(admission.Run.Pod) is not { IsDesired: true } slot) continue;
             if (slots.Standing(slot, now.Monotonic)?.Uid == admission.Uid && HasPlace(slot)) return admission.Run;
         }
         return null;

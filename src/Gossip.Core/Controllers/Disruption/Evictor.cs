@@ -57,7 +57,7 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
             turn.Reply(
                 id, new Refused(
                     RefusedBecause.Conflict, $"the UID in the precondition ({request.Uid}) does not match the UID in record ({uid})"));
-        else if (placement is null || !slot.IsDesired || placement.Status.HasEnded || !slot.Counts(placement))
+        else if (placement is null || !slot.IsDesired || placement.HasEnded || !slot.Counts(placement))
             turn.Reply(id, new Evicted(request.Name, null)); // nothing of it runs that anybody wants
         else if (request is { StartsFirst: true, DryRun: false } && CanStartFirst(slot, placement))
             Replace(placement, Respond, turn);
@@ -76,7 +76,7 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
     public void Evict(PodRun run, bool dryRun, EvictionDone done, Turn turn) =>
         Open(run, "the node that tracks its disruption budget does not respond", done, turn, (inquiry, number, slot, later) =>
         {
-            var runs = slot.Admissions.Any(admission => admission.Run == run && admission.Status.Phase == PodPhase.Running);
+            var runs = slot.Admissions.Any(admission => admission.Run == run && admission.Phase == PodPhase.Running);
             inquiry.Ask([keeper.KeeperOf(slot)], new EvictionAsk(number, run, runs, dryRun), later);
         });
 

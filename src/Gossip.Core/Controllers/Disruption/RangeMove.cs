@@ -34,9 +34,9 @@ sealed class RangeMove(
             return;
         }
         foreach (var admission in slots.AdmissionsOf(members.Self))
-            if (!admission.Status.HasEnded && Ipv4.TryParse(admission.Status.Ip) is { } address && !own.Contains(address)
+            if (!admission.HasEnded && Ipv4.TryParse(admission.Ip) is { } address && !own.Contains(address)
                 && ranges.IsForPods(address) && (!inherited.Contains(address) || ranges.IsClaimed(address))
-                && admission.Status.Ip != members.Find(members.Self)!.Address.Host)
+                && admission.Ip != members.Find(members.Self)!.Address.Host)
             {
                 mover.Move(admission.Run, $"its address {address} is outside the node's range {own}", turn);
                 EndPodsWithLostAddresses(own, turn);
@@ -50,7 +50,7 @@ sealed class RangeMove(
     {
         if (!evictor.MayMovePods || ranges.Record is null) return;
         var lost = slots.AdmissionsOf(members.Self)
-            .Where(one => !one.Status.HasEnded && Ipv4.TryParse(one.Status.Ip) is { } address && own?.Contains(address) != true
+            .Where(one => !one.HasEnded && Ipv4.TryParse(one.Status.Ip) is { } address && own?.Contains(address) != true
                 && ranges.IsClaimed(address) && one.Status.Ip != members.Find(members.Self)!.Address.Host).ToArray();
         lostSince = lost.Length > 0 ? lostSince ?? turn.Monotonic : null;
         if (lostSince is null) return;

@@ -52,7 +52,7 @@ sealed class SurgeLimits(SlotTable slots, QuotaBook quotas, IMemberList members)
         var isRolloutStuck = workload.Slots.Count(slot => slot.IsDesired) >= max
             && (workload.Rollout?.Failed == workload.Spec?.Template?.Hash || RolloutRules.Of(workload).IsPaused);
         if (!isRolloutStuck) return (EvictionVerdict.Busy, "its workload has as many pods as maxSurge allows");
-        var ready = workload.Slots.Count(slot => slot.IsDesired && PodJudge.First(slot, members) is { Status.Ready: true });
+        var ready = workload.Slots.Count(slot => slot.IsDesired && PodJudge.First(slot, members) is { IsReady: true });
         return ready > 1
             ? (EvictionVerdict.Forbidden, "a paused or failed rollout takes up its maxSurge")
             : (EvictionVerdict.Failed, "it is the last ready pod, and a paused or failed rollout takes up maxSurge: finish or undo that");
@@ -79,12 +79,12 @@ sealed class SurgeLimits(SlotTable slots, QuotaBook quotas, IMemberList members)
 
     int PodsOf(Slot slot, WallTime now)
     {
-        var runs = slot.Admissions.Count(run => !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true } && IsCounted(run));
+        var runs = slot.Admissions.Count(run => !run.HasEnded && members.Find(run.Node) is { IsLive: true } && IsCounted(run));
         return slot.IsDesired ? Math.Max(1, runs) : runs;
 
         bool IsCounted(Admission run)
         {
-            if (slot.IsDesired && slot.Counts(run) || run.Status.Ready) return true;
+            if (slot.IsDesired && slot.Counts(run) || run.IsReady) return true;
             var unreadySince = Math.Max(run.Status.ReadySince.UnixMilliseconds, run.AdmittedAt.UnixMilliseconds);
             return now.UnixMilliseconds - unreadySince < MaxTerminatingMilliseconds;
         }

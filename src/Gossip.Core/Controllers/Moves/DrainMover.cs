@@ -127,7 +127,7 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
         else End(progress, progress.FailedOn.Count > 0 ? MoveResult.Forbidden : MoveResult.NoWinner, "no other node can take it", turn);
     }
 
-    static bool IsRunning(HeldPod pod) => pod.Slot.IsDesired && pod.Placement.Status.Phase == PodPhase.Running;
+    static bool IsRunning(HeldPod pod) => pod.Slot.IsDesired && pod.Placement.Phase == PodPhase.Running;
 
     /// <summary>A Compose service or a unit stays in the phase Running after its end. Evicting it stops nothing.</summary>
     static bool HasEnded(HeldPod pod) =>

@@ -83,7 +83,7 @@ sealed class MoveAuction(
         if (slots.Find(pod.Run.Pod) is not { IsDesired: true } slot || slot != pod.Slot) return false;
         var now = slot.Admissions.FirstOrDefault(run => run.Uid == pod.Placement.Uid);
         if (now is null || !slots.Runs.IsOnly(slot, now)) return false;
-        return now.Status.Ready == pod.Placement.Status.Ready
+        return now.IsReady == pod.Placement.IsReady
             && (move.Cause != MoveCause.Failing || MoveRules.WhyNot(move.Cause, pod with { Placement = now }, MovePolicy.None) is null);
     }
 

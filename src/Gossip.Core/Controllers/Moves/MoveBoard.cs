@@ -217,7 +217,7 @@ sealed class MoveBoard(
     {
         if (useOfPods.TryGetValue(node, out var sum)) return sum;
         foreach (var placement in slots.AdmissionsOf(node))
-            if (!placement.Status.HasEnded) sum += UseOf(placement);
+            if (!placement.HasEnded) sum += UseOf(placement);
         return useOfPods[node] = sum;
     }
 
@@ -227,7 +227,7 @@ sealed class MoveBoard(
         if (Uses?.GetValueOrDefault(placement.Node) is { } use && use.Pods.TryGetValue(placement.Run, out var present)) return present;
 
         // The published figure is a forecast, which may be more than the whole node uses now.
-        var published = placement.Status.Use ?? default;
+        var published = placement.Use ?? default;
         return members.Find(placement.Node)?.Capacity.Load.Used is { } ofNode ? Load.Min(published, ofNode) : published;
     }
 }

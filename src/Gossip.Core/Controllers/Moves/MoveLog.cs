@@ -24,7 +24,12 @@ sealed class MoveLog(SlotTable slots, Replicator rows, MovePacer pacer) : INodeP
 
     public void OnSlot(PodId pod, Turn turn)
     {
-        if (awarded.Count == 0 || !awarded.TryGetValue(pod, out var award)) return;
+        if (awarded.Count > 0 && awarded.ContainsKey(pod)) OnAwardedSlot(pod, turn);
+    }
+
+    void OnAwardedSlot(PodId pod, Turn turn)
+    {
+        var award = awarded[pod];
         var runs = slots.Find(pod)?.Admissions ?? [];
         var hasBegun = runs.Any(run => run.IsMove && run.Run.Epoch == award.Next);
         if (hasBegun) Record(award.Move, award.Next, award.ClosedPorts, turn);

@@ -46,7 +46,7 @@ sealed class MovePlanner(
         List<HeldPod> pods = [];
         foreach (var placement in slots.AdmissionsOf(node))
         {
-            if (placement.Status.HasEnded || slots.Find(placement.Run.Pod) is not { } slot) continue;
+            if (placement.HasEnded || slots.Find(placement.Run.Pod) is not { } slot) continue;
             if (!slot.IsDesired || !slot.Counts(placement) || Replicas.ReplacementOf(slot, placement) is not null)
                 board.Release(slot, placement);
             else if (isCandidate(slot, placement) && board.Hold(slot, placement) is { } pod) pods.Add(pod);

@@ -29,7 +29,7 @@ static class MoveRules
         return isDemanded && !pod.Slot.Template.Volumes.Any(volume => volume is EmptyDirVolume) ? null : WhyNotChosen(pod, policy);
     }
 
-    static string? WhyNotServing(HeldPod pod) => pod.Placement.Status.Ready ? null : "it is not ready";
+    static string? WhyNotServing(HeldPod pod) => pod.Placement.IsReady ? null : "it is not ready";
 
     static string? WhyNotChosen(HeldPod pod, MovePolicy policy)
     {
@@ -38,7 +38,7 @@ static class MoveRules
         if ((mobility.WhyStopsFirst(pod.Replicas) ?? mobility.WhyFilesStay ?? mobility.WhyExpectedHere) is { } risk)
             return NeedsAnnotation(risk);
         if (policy == MovePolicy.None) return "the cluster's setting is none. 'gossip rebalance --set replicas' changes that";
-        var readySiblings = pod.Replicas.Ready - (pod.Placement.Status.Ready ? 1 : 0);
+        var readySiblings = pod.Replicas.Ready - (pod.Placement.IsReady ? 1 : 0);
         return policy == MovePolicy.Replicas && readySiblings < 1 ? NeedsAnnotation("its workload has no other ready replica") : null;
     }
 

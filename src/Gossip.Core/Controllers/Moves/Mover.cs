@@ -130,7 +130,7 @@ sealed class Mover(
         from slot in slots.Slots
         where slot.IsDesired && (slot.Home is null || slot.IsPinned)
         from placement in slot.Admissions
-        where !placement.Status.HasEnded && !moving.Contains(placement.Run)
+        where !placement.HasEnded && !moving.Contains(placement.Run)
         let pod = board.Hold(slot, placement)
         let why = pod is null ? null : MoveRules.WhyNot(MoveCause.Spread, pod, policy)
         where why is not null
@@ -193,7 +193,7 @@ sealed class Mover(
     /// <summary>What only the pod's own node knows of a cause. <see cref="MoveCriteria"/> judges the rest.</summary>
     bool HasCause(MoveCause cause, HeldPod pod, WallTime now) => cause switch
     {
-        MoveCause.Failing => room.Failures.Stuck.Contains(pod.Run) && !pod.Placement.Status.Ready,
+        MoveCause.Failing => room.Failures.Stuck.Contains(pod.Run) && !pod.Placement.IsReady,
         MoveCause.NeverReady => !room.Failures.Stuck.Contains(pod.Run) && pacer.IsNeverReady(pod, now),
         MoveCause.BrokenSkew => skew.IsSuspect(pod.Slot) && skew.IsTurnOf(pod),
         MoveCause.Skew => !skew.IsSuspect(pod.Slot) && skew.IsTurnOf(pod),

@@ -119,7 +119,7 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
     bool HasBetterNode(HeldPod pod) => board.FindForLoad(pod) is not null;
 
     bool MovesIfAnnotated(HeldPod pod) =>
-        pod is { Mobility.Choice: null, Placement.Status.Ready: true, Replicas.IsRollingOut: false } && mover.WhyBlocked(pod) is null;
+        pod is { Mobility.Choice: null, Placement.IsReady: true, Replicas.IsRollingOut: false } && mover.WhyBlocked(pod) is null;
 
     int Scarce(Shares shares) => use.Cpu > use.Memory ? shares.Cpu : shares.Memory;
 

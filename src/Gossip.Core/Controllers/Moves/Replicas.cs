@@ -25,16 +25,16 @@ sealed class Replicas
             if (!slot.IsDesired || slot.Succeeded) continue;
             IsRollingOut |= slot.Id.Template != workload.Spec?.Template?.Hash;
             var first = PodJudge.First(slot, members);
-            if (first is { Status.HasEnded: true }) continue;
-            if (first is { Status.Ready: true }) Ready++;
+            if (first is { HasEnded: true }) continue;
+            if (first is { IsReady: true }) Ready++;
             else if (first is null) IsChanging |= slot.Instance is null && !slot.IsGated && slot.LastRound?.Winner != NodeId.None;
-            IsChanging |= first is not { Status.Ready: true } && LastMove.Of(slot) is { Attempts: 0 } move && move.To == slot.LatestEpoch
+            IsChanging |= first is not { IsReady: true } && LastMove.Of(slot) is { Attempts: 0 } move && move.To == slot.LatestEpoch
                 && !(now.UnixMilliseconds - first?.AdmittedAt.UnixMilliseconds > MaxStartMilliseconds);
             if (first is null) continue;
             var node = ReplacementOf(slot, first)?.Node ?? first.Node;
             IsChanging |= node != first.Node;
             byNode[node] = On(node) + 1;
-            if (first.Status.Ready && !new Mobility(slot, workload).IsFixed) givers.Add(node);
+            if (first.IsReady && !new Mobility(slot, workload).IsFixed) givers.Add(node);
             Count++;
         }
     }

@@ -27,7 +27,7 @@ sealed class DockerPodPlanner
         List<DockerPeer> peers = [];
         hostPorts = [];
         foreach (var pod in view.PodIndex.Placed.Where(pod => DockerNetwork.IsOn(pod.Template)))
-            foreach (var run in pod.Admissions.Where(run => run.Status.Phase is PodPhase.Pending or PodPhase.Running))
+            foreach (var run in pod.Admissions.Where(run => run.Phase is PodPhase.Pending or PodPhase.Running))
             {
                 if (nodes.GetValueOrDefault(run.Node) is not { HasPods: true } node) continue;
                 if (Ipv4.TryParse(run.Status.Ip) is not { } address || !ranges.Pods.Contains(address)) continue;

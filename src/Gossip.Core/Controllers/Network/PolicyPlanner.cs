@@ -142,7 +142,7 @@ sealed class PolicyPlanner
             if (pod.Template.HostNetwork) continue;
             foreach (var run in pod.Admissions)
             {
-                if (run.Status.Phase is not (PodPhase.Pending or PodPhase.Running) || !nodes.TryGetValue(run.Node, out var node)) continue;
+                if (run.Phase is not (PodPhase.Pending or PodPhase.Running) || !nodes.TryGetValue(run.Node, out var node)) continue;
                 if (Ipv4.TryParse(run.Status.Ip) is not { } address || !ranges.Pods.Contains(address)) continue;
                 if (run.Status.Ip == node.Address.Host) continue; // runs in a host app, on a machine inside the pod range
                 var isHere = here.Contains(node.Name);

@@ -37,7 +37,7 @@ sealed class SleepDecisions(IMemberList members, UseReports reports, SleepObstac
     SleepState? WhileAwake(CatalogObject workload, TimeSpan timeout, Instant now)
     {
         // The timeout begins when it serves. Sleep would interrupt a slow start, and hide a broken one.
-        if (!workload.IsRolledOut || !workload.Slots.Any(slot => PodJudge.First(slot, members) is { Status.Ready: true }))
+        if (!workload.IsRolledOut || !workload.Slots.Any(slot => PodJudge.First(slot, members) is { IsReady: true }))
         {
             Forget(workload.Uid);
             return null;

@@ -26,7 +26,7 @@ sealed record WakeFailure(string Reason, string Message)
     {
         // A run that is ending still has the capacity that its successor may need.
         var isAnyEnding = workload.Slots.Any(slot => slot.Admissions.Any(run =>
-            PodJudge.IsOver(slot, run.Run.Epoch) && !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true }));
+            PodJudge.IsOver(slot, run.Run.Epoch) && !run.HasEnded && members.Find(run.Node) is { IsLive: true }));
         WakeFailure? failure = null;
         Slot? below = null;
         foreach (var slot in workload.Slots.Where(slot => slot.IsDesired))

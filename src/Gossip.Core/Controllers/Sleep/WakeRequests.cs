@@ -43,7 +43,7 @@ sealed class WakeRequests(
     {
         startingDependents.Remove(pod);
         if (slots.Find(pod) is not { IsDesired: true } slot || !StartOrder.AppliesTo(slot.Template)) return;
-        if (!slot.Admissions.Any(run => run.Node == members.Self && slot.Counts(run) && run.Status.Phase == PodPhase.Pending)) return;
+        if (!slot.Admissions.Any(run => run.Node == members.Self && slot.Counts(run) && run.Phase == PodPhase.Pending)) return;
         foreach (var (workload, _) in StartOrder.Before(slot, slots.Objects))
         {
             if (sleepers.Index.Find(workload.Name) is not { } sleeper) continue;

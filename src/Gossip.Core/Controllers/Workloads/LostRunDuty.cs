@@ -52,7 +52,7 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
     /// <summary>It has begun, and no live node has it or has seen it end.</summary>
     bool IsInDoubt(Slot slot) => slot is { Begun.IsEmpty: false, IsDesired: true, Succeeded: false, IsLost: false }
         && !slot.Begun.Any(run => !run.IsInterrupted && run.PlacementIn(slot) is { } placement
-            && (placement.Status.HasEnded || members.Find(placement.Node) is { IsLive: true }));
+            && (placement.HasEnded || members.Find(placement.Node) is { IsLive: true }));
 
     /// <summary>Null while the run may go on.</summary>
     string? CauseOf(BegunRun run, Slot slot, Instant now)

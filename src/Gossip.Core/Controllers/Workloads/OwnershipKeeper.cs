@@ -92,7 +92,7 @@ sealed class OwnershipKeeper(SlotTable slots, IMemberList members, Keepership ke
     void DeleteSurplus(CatalogObject set, int replicas, Turn turn)
     {
         var pods = book.PodsAdoptedBy(set).Where(OwnershipBook.IsActive)
-            .OrderByDescending(slot => PodJudge.First(slot, members)?.Status.Ready);
+            .OrderByDescending(slot => PodJudge.First(slot, members)?.IsReady);
         foreach (var slot in pods.Skip(replicas).ToArray()) Delete(slot, turn);
     }
 

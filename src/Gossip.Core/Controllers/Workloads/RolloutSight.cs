@@ -49,7 +49,7 @@ sealed record RolloutSight(
                 continue;
             }
             var isAvailable = exitCode == 0 && IsTask(slot.Template);
-            if (standing is not { Status.Ready: true }) watch.Unready(slot.Id);
+            if (standing is not { IsReady: true }) watch.Unready(slot.Id);
             else if (MayBeStale(standing, members.Find(standing.Node)!, watch, keepership, now))
                 changesAt = Earlier(changesAt, now + Doubt);
             else
@@ -59,7 +59,7 @@ sealed record RolloutSight(
                 if (!isAvailable) changesAt = Earlier(changesAt, at);
             }
             var isVacant = standing is null || standing.AdmittedAt.CompareTo(changedAt) > 0;
-            var isUnproven = !isAvailable && standing is { Status.Ready: true };
+            var isUnproven = !isAvailable && standing is { IsReady: true };
             pods.Add(new RolledPod(slot.Id.Key, template, isAvailable, isVacant, isUnproven));
             if (template != wish) continue;
             fresh++;
@@ -90,7 +90,7 @@ sealed record RolloutSight(
     static bool RunsAnywhere(Slot slot, IMemberList members)
     {
         foreach (var admission in slot.Admissions)
-            if (!admission.Status.HasEnded && members.Find(admission.Node) is { IsLive: true }) return true;
+            if (!admission.HasEnded && members.Find(admission.Node) is { IsLive: true }) return true;
         return false;
     }
 

@@ -24,6 +24,9 @@ interface IStore : IDisposable
     {
     }
 
+    /// <summary>The log is idle, so the buffers that a burst has grown can be freed.</summary>
+    void Shrink() { }
+
     /// <summary>Atomically replaces all records so far with a snapshot; durable when it returns.</summary>
     /// <exception cref="DiskFull">There is no room; everything is as it was before.</exception>
     void Compact(ReadOnlySpan<byte> snapshot);

@@ -5,12 +5,19 @@ namespace Gossip.Core.Wire;
 /// <summary>A growing byte buffer that is written, read as a span, and cleared for the next turn: no allocation once warm.</summary>
 sealed class WireBuffer(int capacity = 4096) : IBufferWriter<byte>
 {
+    readonly int initialCapacity = capacity;
     byte[] bytes = new byte[capacity];
 
     public int Length { get; private set; }
     public ReadOnlySpan<byte> Written => bytes.AsSpan(0, Length);
     public ReadOnlyMemory<byte> WrittenMemory => bytes.AsMemory(0, Length);
     public void Clear() => Length = 0;
+
+    /// <summary>Frees what a burst has made it grow by, unless it holds something.</summary>
+    public void Shrink()
+    {
+        if (Length == 0 && bytes.Length > initialCapacity) bytes = new byte[initialCapacity];
+    }
 
     /// <summary>The bytes at an offset already written, to fill in a length or a count afterwards.</summary>
     public Span<byte> At(int offset, int length) => bytes.AsSpan(offset, length);

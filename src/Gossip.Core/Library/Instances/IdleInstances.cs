@@ -178,7 +178,7 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
         var slot = slots.Instances.SlotOf(instance);
         var placement = slot is null ? null : PodJudge.First(slot, members);
         var node = placement?.Node ?? (slot?.LastRound is { } round && round.Winner == NodeId.None ? round.Auctioneer : NodeId.None);
-        var isReady = placement is { Status.Ready: true };
+        var isReady = placement is { IsReady: true };
         if (node != members.Self) watch.Hosted = null;
         else if (watch.Hosted is not { } known || known.Slot != instance.Slot || (isReady && !known.WasReady))
             watch.Hosted = (instance.Slot, now, isReady);

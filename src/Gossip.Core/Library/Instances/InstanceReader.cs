@@ -77,7 +77,7 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
     public Member? StartingOn(Slot slot, Instant now)
     {
         if (slots.Standing(slot, now) is not { } placement) return null;
-        var isEnding = !slot.Counts(placement) || placement.Status.HasEnded || IsStopping(placement.Status);
+        var isEnding = !slot.Counts(placement) || placement.HasEnded || IsStopping(placement.Status);
         return !isEnding && members.Find(placement.Node) is { IsLive: true, Capacity.IsStopping: false } host ? host : null;
     }
 
@@ -109,7 +109,7 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
     {
         // A status from before the host's restart is of a run that ended with that process.
         foreach (var placement in slot.Admissions)
-            if (placement.Status.Ready && slot.Counts(placement) && members.Find(placement.Node) is { IsLive: true } host
+            if (placement.IsReady && slot.Counts(placement) && members.Find(placement.Node) is { IsLive: true } host
                 && placement.Status.ToldAs.Boot >= host.Incarnation.Boot)
                 return host;
         return null;

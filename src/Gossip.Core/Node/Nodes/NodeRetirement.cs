@@ -144,18 +144,18 @@ sealed class NodeRetirement(
     bool IsObsolete(Admission placement, Stage stage)
     {
         // Its lock would count again once the node's deletion is forgotten.
-        if (stage == Stage.Gone && placement is { RunLock: not null, Status.HasEnded: false }) return true;
+        if (stage == Stage.Gone && placement is { RunLock: not null, HasEnded: false }) return true;
         if (slots.Objects.Find(placement.Run.Pod.Workload) is not { } workload) return false;
         var kind = ObjectKinds.WorkloadOf(workload.Name);
         // Only these replicas are interchangeable. Any other pod goes on running if a partition heals while its node is listed.
         if (stage == Stage.Unreachable && kind is not (DeploymentKind or ReplicaSetKind or ReplicationControllerKind)) return false;
-        if (placement.Status.HasEnded && kind is { RunsToEnd: true }) return false;
+        if (placement.HasEnded && kind is { RunsToEnd: true }) return false;
         if (slots.Find(placement.Run.Pod) is not { IsDesired: true } slot) return true;
-        if (placement.Status.HasEnded && slot.Counts(placement)) return false;
+        if (placement.HasEnded && slot.Counts(placement)) return false;
         // While the node is listed, gossip.dev/on-heal chooses between this pod and its replacement.
         if (stage == Stage.Unreachable) return false;
         return slot.Admissions.Any(other => other.Run.Epoch > placement.Run.Epoch
-            || (other.Run.Epoch >= placement.Run.Epoch && other.Status.Ready && slot.Counts(other)
+            || (other.Run.Epoch >= placement.Run.Epoch && other.IsReady && slot.Counts(other)
                 && members.Find(other.Node) is { State: MemberState.Alive }));
     }
 }

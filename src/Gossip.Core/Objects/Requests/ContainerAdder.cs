@@ -26,7 +26,7 @@ sealed class ContainerAdder(SlotTable slots, ITables tables, IRowWriter writer) 
             turn.Reply(id, new Refused(RefusedBecause.NotFound, $"{add.Name} not found"));
             return;
         }
-        if (slots.Standing(slot, turn.Monotonic) is not { Status.HasEnded: false } standing || standing != placement || uid != add.Uid)
+        if (slots.Standing(slot, turn.Monotonic) is not { HasEnded: false } standing || standing != placement || uid != add.Uid)
         {
             turn.Reply(id, new Refused(RefusedBecause.Conflict, $"{add.Name} is not running: check its status"));
             return;

@@ -37,8 +37,8 @@ sealed class AdmissionBook(SharedRows? shared)
     /// <returns>Null for a row that is no admission.</returns>
     public Admission? Read(Row row, Admission? held)
     {
-        if (shared is null) return PodFacts.Read(row, held);
-        if (!shared.TryRecall<Admission>(row, out var read)) shared.Remember(row, read = PodFacts.Read(row, held));
+        if (shared is null) return Admission.Read(row, held);
+        if (!shared.TryRecall<Admission>(row, out var read)) shared.Remember(row, read = Admission.Read(row, held));
         return read;
     }
 

@@ -1,8 +1,5 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Text;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
@@ -149,92 +146,4 @@ sealed record AdmissionStatus(
         this with { Containers = other.Containers, Notes = other.Notes, Ports = other.Ports, ToldAs = other.ToldAs } == other
         && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan())
         && Containers.AsSpan().SequenceEqual(other.Containers.AsSpan()) && Notes.AsSpan().SequenceEqual(other.Notes.AsSpan());
-}
-
-/// <summary>
-/// An admission as the tables hold it: what is asked of it all the time, and its row for the rest, which would be in every
-/// node's memory twice.
-/// </summary>
-sealed record Admission
-{
-    readonly bool hasDevices;
-    readonly uint tag;
-
-    internal Admission(Row row, AdmissionBirth birth, AdmissionStatus status)
-    {
-        Row = row;
-        hasDevices = birth.Devices is not null;
-        IsMove = birth.IsMove;
-        tag = birth.Tag;
-        (Node, Run, AdmittedAt, Priority, KeepsNewest, Status) =
-            (birth.Node, birth.Run, birth.AdmittedAt, birth.Priority, birth.KeepsNewest, status);
-    }
-
-    /// <summary>One that no table has.</summary>
-    public Admission(Uid uid, AdmissionBirth birth, AdmissionStatus status)
-        : this(new Row(uid, RowKind.Admission, [new Cell(Fields.Birth, uid.Birth, 1, birth.AdmittedAt, AdmissionCodec.Write(birth))]),
-        birth, status) { }
-
-    Row Row { get; init; }
-
-    /// <summary>The uid of the pod.</summary>
-    public Uid Uid => Row.Uid;
-
-    /// <summary>The node that admitted it.</summary>
-    public NodeId Node { get; }
-
-    /// <summary>The pod and the epoch of its run.</summary>
-    public PodRun Run { get; }
-
-    /// <summary>When it was admitted.</summary>
-    public Stamp AdmittedAt { get; }
-
-    /// <summary>The pod's priority at its admission.</summary>
-    public int Priority { get; }
-
-    /// <summary>Whether the newest of two admissions stays, in place of the oldest.</summary>
-    public bool KeepsNewest { get; }
-
-    /// <inheritdoc cref="AdmissionBirth.IsMove"/>
-    internal bool IsMove { get; }
-
-    internal RunIdentity Identity => new(Run, tag);
-
-    /// <summary>It is to replace that copy, and has not taken the lead yet.</summary>
-    internal bool IsReplacing(Admission other) => IsMove && Status.Rank == 0 && other.Run.Epoch < Run.Epoch;
-
-    /// <summary>What its node last told.</summary>
-    public AdmissionStatus Status { get; init; }
-
-    /// <summary>All of it, read anew at each call.</summary>
-    public AdmissionBirth Birth => AdmissionCodec.ReadBirth(Row[Fields.Birth]!.Value.Value);
-
-    /// <summary>The devices it holds; null when it asked for none.</summary>
-    public DeviceGrant? Devices => hasDevices ? Birth.Devices : null;
-
-    /// <summary>The key of its <see cref="RunLocks">run lock</see>; null for none.</summary>
-    internal ulong? RunLock =>
-        Row[Fields.RunLock] is { } cell && BinaryPrimitives.TryReadUInt64BigEndian(cell.Value.Span, out var key) ? key : null;
-
-    /// <summary>The LimitRange defaults that its pod got; see <see cref="Quotas.ContainerDefaults"/>.</summary>
-    internal string Defaults => Row[Fields.Defaults] is { } cell ? Encoding.UTF8.GetString(cell.Value.Span) : "";
-
-    /// <summary>The cell that says so in a new admission; none if the pod got no defaults.</summary>
-    internal static (string, ReadOnlyMemory<byte>)[] DefaultsOf(PodTemplate pod) =>
-        pod.Declared is var (_, defaults) ? [(Fields.Defaults, Encoding.UTF8.GetBytes(defaults))] : [];
-
-    /// <summary>As its row has it now: its birth never changes.</summary>
-    internal Admission As(Row now, AdmissionStatus status) => this with { Row = now, Status = status };
-
-    /// <summary>
-    /// The order of two admissions of one pod (protocols/auction.md): rank, highest first, then who admitted first (last,
-    /// where the pod keeps the newest), then node id. Never readiness: a rule by readiness drains both copies when each is unready to the
-    /// other.
-    /// </summary>
-    public bool Precedes(Admission other)
-    {
-        if (Status.Rank != other.Status.Rank) return Status.Rank > other.Status.Rank;
-        if (AdmittedAt != other.AdmittedAt) return AdmittedAt.CompareTo(other.AdmittedAt) < 0 != (KeepsNewest || other.KeepsNewest);
-        return Node.CompareTo(other.Node) < 0;
-    }
 }

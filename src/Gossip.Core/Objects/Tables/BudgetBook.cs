@@ -14,14 +14,14 @@ namespace Gossip.Core.Tables;
 sealed class BudgetBook : ITableObserver
 {
     readonly IMemberList members;
-    readonly SlotSet<PodId> slots;
+    readonly KeyedSet<PodId, Slot> slots;
     readonly Catalog? objects;
     readonly SortedDictionary<Uid, Budget> budgets = [];
     readonly LabelIndex<Budget> budgetsByLabel = new();
     readonly LabelIndex<Slot> slotsByLabel = new(); // empty without budgets
 
     /// <param name="objects">Null to count the surge of a rollout as expected pods.</param>
-    internal BudgetBook(IMemberList members, SlotSet<PodId> slots, Catalog? objects = null)
+    internal BudgetBook(IMemberList members, KeyedSet<PodId, Slot> slots, Catalog? objects = null)
     {
         this.members = members;
         this.slots = slots;
@@ -46,7 +46,7 @@ sealed class BudgetBook : ITableObserver
     {
         var by = slot.Budgets.By;
         var first = PodJudge.First(slot, members);
-        if (by.IsEmpty || first?.Status.Phase is not PodPhase.Running) return new(DisruptionAnswer.Allowed, false, null);
+        if (by.IsEmpty || first?.Phase is not PodPhase.Running) return new(DisruptionAnswer.Allowed, false, null);
         if (by.Length > 1) return new(DisruptionAnswer.Ambiguous, false, by[0]);
         var budget = by[0];
         var status = budget.Status with { CurrentHealthy = budget.Status.CurrentHealthy - doubtful };
@@ -133,7 +133,7 @@ sealed class BudgetBook : ITableObserver
         {
             Workload = now.By.IsEmpty ? null : objects?.Find(slot.Id.Workload),
             IsExpected = isExpected, IsHealthy =
-                isExpected && !now.By.IsEmpty && PodJudge.First(slot, members) is { Status: { Ready: true } },
+                isExpected && !now.By.IsEmpty && PodJudge.First(slot, members) is { IsReady: true },
         };
         Add(slot.Budgets, 1);
     }

@@ -97,9 +97,10 @@ sealed class CatalogObject
     }
 
     /// <summary>Every slot of it that lives, in order of id; wanted or not.</summary>
-    internal SortedSet<Slot> Slots { get; } = new(ById);
+    internal SortedSlots Slots { get; } = new();
 
-    static readonly Comparer<Slot> ById = Comparer<Slot>.Create(static (one, other) => one.Id.CompareTo(other.Id));
+    /// <summary>Of the slot that it got last, for the next one to share.</summary>
+    internal SlotShape? LastShape { get; set; }
 
     /// <summary>What a register of the voters had when this copy was made; null for other objects.</summary>
     public StrongObject? Strong { get; private set; }

@@ -66,7 +66,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
     bool HasStarted(ObjectName service, Instant now) =>
         slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector
         && (slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Labels)
-                && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Status.Phase: PodPhase.Running }))
+                && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Phase: PodPhase.Running }))
             || ServesOnDemand(service.Namespace, selector) || WasRestoredComplete(service.Namespace, selector));
 
     /// <summary>Such a Job has no pods.</summary>
@@ -135,7 +135,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
 
     /// <summary>As endpoints are shown: wanted, and its owner is live and says that it is ready.</summary>
     bool IsReady(Slot slot, Instant now) =>
-        slot.IsDesired && slots.Standing(slot, now) is { Status.Ready: true } standing && members.Find(standing.Node) is { HasPods: true }
+        slot.IsDesired && slots.Standing(slot, now) is { IsReady: true } standing && members.Find(standing.Node) is { HasPods: true }
         && !IsAboutToStop(slot);
 
     /// <summary>A pod that was applied together with its dependency's new version must not start on the strength of the old one.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 
@@ -7,7 +8,7 @@ namespace Gossip.Core.Tables;
 /// The facts of every pod that has any. A pod's slot holds its own; here are those of pods that no slot is derived for, yet or
 /// any more, which are few: what there is for each placed pod is in every node's memory, so it is kept under one key.
 /// </summary>
-sealed class FactsBook(SlotSet<PodId> slots)
+sealed class FactsBook(KeyedSet<PodId, Slot> slots)
 {
     readonly Dictionary<PodId, PodFacts> strays = [];
     readonly SortedSet<PodId> strayIds = [];
@@ -24,6 +25,12 @@ sealed class FactsBook(SlotSet<PodId> slots)
         if (!strays.TryGetValue(pod, out var stray)) AddStray(pod, stray = new PodFacts());
         return stray;
     }
+
+    /// <summary>The pods of a workload that have rows but no slot.</summary>
+    public IEnumerable<(PodId Pod, PodFacts Facts)> StraysOf(Uid workload) =>
+        from pod in strayIds.GetViewBetween(new PodId(workload, 0, 0), new PodId(workload, SlotKey.Whole, ulong.MaxValue))
+        where !strays[pod].IsEmpty
+        select (pod, strays[pod]);
 
     /// <summary>How many of a workload's keys, from the first, may have facts. A long Job has not begun most of its completions.</summary>
     public int CountBegun(CatalogObject workload)
@@ -50,7 +57,8 @@ sealed class FactsBook(SlotSet<PodId> slots)
         var before = change.Before is null ? [] : PodFacts.PodsOfSummary(change.Before);
         var after = change.After is null ? [] : PodFacts.PodsOfSummary(change.After);
         foreach (var pod in before) Of(pod).TakeSummary(change.Uid);
-        foreach (var pod in after) Of(pod).PutSummary(change.After!);
+        ImmutableArray<Row> alone = change.After is null ? [] : [change.After];
+        foreach (var pod in after) Of(pod).PutSummary(alone);
         return before.Length == 0 ? after : before.Union(after);
     }
 

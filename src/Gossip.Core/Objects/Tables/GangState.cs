@@ -33,7 +33,7 @@ readonly record struct GangState(string Name, int Min, int LeastMin, int Members
             least = Math.Min(least, terms.Min);
             wanted++;
             var standing = slots.Standing(slot, now);
-            if (slot.Succeeded || standing is { Status.Phase: PodPhase.Succeeded or PodPhase.Failed })
+            if (slot.Succeeded || standing is { Phase: PodPhase.Succeeded or PodPhase.Failed })
             {
                 admitted++;
                 started = true;

@@ -12,7 +12,6 @@ namespace Gossip.Core.Tables;
 sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners pods, OwnershipBook ownership)
 {
     readonly SortedSet<Uid> deleting = [];
-    readonly SortedSet<PodId> strays = []; // without a slot: a workload knows those of its own
     readonly SortedSet<PodId> orphans = [];
     readonly SortedDictionary<Uid, Uid> parentless = []; // objects whose namespace has no row here: not yet, or not any more
     readonly Dictionary<Uid, HashSet<Uid>> children = []; // by namespace or pod; their order never matters
@@ -41,12 +40,8 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
             if (!known.IsEmpty) orphans.Add(pod);
     }
 
-    public void Note(PodId pod, PodFacts known, bool isStray)
+    public void Note(PodId pod, PodFacts known)
     {
-        var isNoted = isStray && !known.IsEmpty;
-        if (isNoted && !known.IsNoted) strays.Add(pod);
-        else if (known.IsNoted && !isNoted) strays.Remove(pod);
-        known.IsNoted = isNoted;
         if (known.IsEmpty) orphans.Remove(pod);
         else if (catalog.Find(pod.Workload) is null && tables.Find(pod.Workload) is null && tables.Covers(pod.Workload)) orphans.Add(pod);
     }
@@ -104,10 +99,9 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     /// <summary>Everything known of an object's pods, with a slot and without.</summary>
     public IEnumerable<(PodId Pod, PodFacts Facts)> PodsOf(Uid uid, CatalogObject? workload)
     {
-        foreach (var pod in strays.GetViewBetween(new PodId(uid, 0, 0), new PodId(uid, SlotKey.Whole, ulong.MaxValue)))
-            yield return (pod, facts.Find(pod)!);
-        if (workload is null) yield break;
-        foreach (var slot in workload.Slots)
+        // Slots come first: one of a deleted workload has a placement, which ends most searches at once.
+        foreach (var slot in workload?.Slots ?? Enumerable.Empty<Slot>())
             if (slot.Facts is { } known) yield return (slot.Id, known);
+        foreach (var stray in facts.StraysOf(uid)) yield return stray;
     }
 }

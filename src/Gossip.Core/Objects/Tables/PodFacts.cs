@@ -22,9 +22,6 @@ sealed class PodFacts
     public static ReadOnlySpan<byte> Yes => "1"u8;
     public static ReadOnlySpan<byte> Uncounted => "0"u8;
 
-    /// <summary><see cref="Garbage"/> knows of it as one without a slot.</summary>
-    public bool IsNoted { get; set; }
-
     /// <summary>A row that holds facts, to edit.</summary>
     public Uid? FactsRow => slotRows.IsEmpty ? null : slotRows[0].Uid;
 
@@ -67,7 +64,8 @@ sealed class PodFacts
 
     public void PutSlot(Row row) => slotRows = With(slotRows, row);
     public void TakeSlot(Uid row) => slotRows = slotRows.RemoveAll(held => held.Uid == row);
-    public void PutSummary(Row row) => summaries = With(summaries, row);
+    /// <param name="alone">The row as an array of one, which all pods of its lot share.</param>
+    public void PutSummary(ImmutableArray<Row> alone) => summaries = summaries.IsEmpty ? alone : With(summaries, alone[0]);
     public void TakeSummary(Uid row) => summaries = summaries.RemoveAll(held => held.Uid == row);
 
     /// <summary>The last round of each auctioneer, in no order that matters.</summary>
@@ -102,7 +100,7 @@ sealed class PodFacts
 
     /// <summary>A node has a run of it that is not draining, and that nobody has deleted or evicted.</summary>
     public bool HasCurrentRun =>
-        Admissions.Any(run => !run.Status.Draining && run.Run.Epoch.Value >= (Greatest(Fields.LeastEpoch)?.Generation ?? 0));
+        Admissions.Any(run => !run.IsDraining && run.Run.Epoch.Value >= (Greatest(Fields.LeastEpoch)?.Generation ?? 0));
 
     /// <summary>It must not repeat, and nobody has deleted or evicted the run that has begun.</summary>
     public bool HasBegunRun => Begun().Any(run => run.Birth.Run.Epoch.Value >= (Greatest(Fields.LeastEpoch)?.Generation ?? 0));
@@ -113,7 +111,7 @@ sealed class PodFacts
         get
         {
             foreach (var admission in Admissions)
-                if (admission.Status.HasEnded) return true;
+                if (admission.HasEnded) return true;
             return false;
         }
     }
@@ -191,28 +189,10 @@ sealed class PodFacts
         slot.IsLost = Loss is not null;
         slot.Begun = Begun();
         slot.Admissions = Admissions;
-        slot.SummaryRow = last;
         slot.GreatestEpoch = Epoch.Max(greatestSeen, failed is null ? Epoch.None : failed.Max);
         // Who restarted has not seen the admissions of before that are gone; whoever called a round for the epoch after them had.
         if (last is not null && HeadOf(last).Run.Epoch is { Value: > 0 } called)
             slot.GreatestEpoch = Epoch.Max(slot.GreatestEpoch, new Epoch(called.Value - 1));
-    }
-
-    /// <summary>An admission's row as it means it; null for a poison row, which stays held and does nothing.</summary>
-    /// <param name="held">The same row as it was: its birth never changes.</param>
-    public static Admission? Read(Row row, Admission? held)
-    {
-        try
-        {
-            var status = row[Fields.Status] is { IsNull: false } cell ? AdmissionCodec.ReadStatus(cell.Value) : AdmissionStatus.Admitted;
-            return held is not null
-                ? held.As(row, status)
-                : new Admission(row, AdmissionCodec.ReadBirth(row[Fields.Birth]!.Value.Value), status);
-        }
-        catch (Exception poison) when (Codec.IsMalformed(poison))
-        {
-            return null;
-        }
     }
 
     /// <summary>How long a run that somebody ended has by their word; null where they said nothing of it.</summary>

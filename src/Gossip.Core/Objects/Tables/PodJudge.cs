@@ -31,7 +31,7 @@ static class PodJudge
         var idle = IsIdle(ours);
         foreach (var other in slot.Admissions)
         {
-            if (other.Uid == ours.Uid || !other.Status.Ready && !idle || !Stands(slot, other, members)) continue;
+            if (other.Uid == ours.Uid || !other.IsReady && !idle || !Stands(slot, other, members)) continue;
             if (!other.Precedes(ours) || ours.IsReplacing(other)) continue;
             var member = members.Find(other.Node)!;
             if (member.State == MemberState.Suspect) continue; // ours may be all that is left
@@ -59,7 +59,7 @@ static class PodJudge
     public static bool IsHeld(Slot slot, IMemberList members)
     {
         foreach (var admission in slot.Admissions)
-            if (slot.Counts(admission) && (admission.Status.HasEnded || members.Find(admission.Node) is { IsLive: true })) return true;
+            if (slot.Counts(admission) && (admission.HasEnded || members.Find(admission.Node) is { IsLive: true })) return true;
         return false;
     }
 
@@ -69,7 +69,7 @@ static class PodJudge
     {
         foreach (var admission in slot.Admissions)
         {
-            if (admission.Node == self || ready && !admission.Status.Ready && !admission.Status.HasEnded) continue;
+            if (admission.Node == self || ready && !admission.IsReady && !admission.HasEnded) continue;
             if (Stands(slot, admission, members)) return true;
         }
         return false;
@@ -92,6 +92,6 @@ static class PodJudge
     }
 
     static bool Stands(Slot slot, Admission admission, IMemberList members) =>
-        !admission.Status.Draining && !IsOver(slot, admission.Run.Epoch) && members.Find(admission.Node) is { IsLive: true }
+        !admission.IsDraining && !IsOver(slot, admission.Run.Epoch) && members.Find(admission.Node) is { IsLive: true }
         && (slot.Home is null || slot.Home == admission.Node); // a copy away from its volumes is about to leave
 }

@@ -5,20 +5,14 @@ using Gossip.Core.Replication;
 
 namespace Gossip.Core.Tables;
 
-/// <summary>Gives each slot the labels that its kind adds to the template's, and the metadata that users wrote to its pods.</summary>
-sealed class PodLabels(SlotSet<PodId> slots) : ITableObserver
+/// <summary>Gives each slot the metadata that users wrote to its pods.</summary>
+sealed class PodLabels(KeyedSet<PodId, Slot> slots) : ITableObserver
 {
     readonly Dictionary<PodId, ImmutableSortedDictionary<Epoch, PodMetadata>> edits = []; // looked up only; may arrive before their slot
-    (PodId Pod, Labels OfTemplate, Labels Shared)? last; // slots of one template come in a row, and keep one instance
 
     public void OnSlot(Slot? before, Slot? after)
     {
-        if (after is null || ObjectKinds.WorkloadOf(after.Workload) is not { } kind) return;
-        var given = after.Template.Labels;
-        if (last is not { } known || !known.Pod.IsLike(after.Id) || !ReferenceEquals(known.OfTemplate, given))
-            last = known = (after.Id, given, given.With(kind.SharedLabelsOf(after.Workload, after.ShownOwnerUid, after.Id)));
-        after.InitialLabels = known.Shared.With(kind.OwnLabelsOf(after.Workload, after.Id, after.Template));
-        after.Edits = edits.GetValueOrDefault(after.Id);
+        if (edits.Count > 0) after?.Edits = edits.GetValueOrDefault(after.Id);
     }
 
     public void OnObject(in ObjectChange change)

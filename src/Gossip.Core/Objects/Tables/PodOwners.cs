@@ -8,7 +8,7 @@ namespace Gossip.Core.Tables;
 /// is gone when this node has seen it and the rows have moved on. Whatever rests on a silent node, or on never having seen the pod, needs
 /// a majority: otherwise a node that is cut off would delete what belongs to everybody else's pods.
 /// </summary>
-sealed class PodOwners(SlotSet<PodId> slots, SlotSet<PodName> byName, NodeBook nodes, IMemberList members)
+sealed class PodOwners(KeyedSet<PodId, Slot> slots, SlotNames names, NodeBook nodes, IMemberList members)
 {
     /// <summary>An object can arrive before the rows from which its pod is derived.</summary>
     public static readonly TimeSpan UnknownFor = TimeSpan.FromSeconds(30);
@@ -30,7 +30,7 @@ sealed class PodOwners(SlotSet<PodId> slots, SlotSet<PodName> byName, NodeBook n
         var (hash, owner) = (uid.Birth.Writer.Value, new Owner(uid));
         if (!byHash.TryAdd(hash, [owner])) byHash[hash].Add(owner);
         // An instance that is ending may have lost its name to the next.
-        var slot = byName.Find(PodName.Of(@namespace, name)) is { } named && named.Id.Hash() == hash
+        var slot = names.Find(@namespace, name) is { } named && named.Id.Hash() == hash
             ? named
             : slots.FirstOrDefault(other => other.Id.Hash() == hash);
         if (slot is not null) See(owner, slot);

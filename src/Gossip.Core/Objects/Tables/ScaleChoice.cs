@@ -83,8 +83,8 @@ static class ScaleChoice
         List<Placed> placed =
         [
             .. all.Where(pod => pod.Standing is not null)
-                .OrderByDescending(pod => pod.Standing!.Status.Ready).ThenBy(pod => pod.Standing!.AdmittedAt).ThenBy(pod => pod.Key)
-                .Select(pod => new Placed(pod.Key, pod.Standing!.Status.Ready, pod.Standing.Node, labelsOf(pod.Standing.Node))),
+                .OrderByDescending(pod => pod.Standing!.IsReady).ThenBy(pod => pod.Standing!.AdmittedAt).ThenBy(pod => pod.Key)
+                .Select(pod => new Placed(pod.Key, pod.Standing!.IsReady, pod.Standing.Node, labelsOf(pod.Standing.Node))),
         ];
 
         // Each pass keeps the order of the one before among equals, so the last pass decides first.

@@ -42,7 +42,7 @@ sealed class SleepingSlots
             var template = kept.Template == desired.Hash ? desired : Revisions.Find(workload.Revisions, kept.Template)?.Template;
             if (template is null) continue;
             var pod = new PodId(workload.Uid, kept.Key, kept.Template);
-            var slot = new Slot { Id = pod, Workload = workload.Name, Template = ContainerDefaults.Apply(template, kept.Defaults) };
+            var slot = new Slot(pod, workload.Name, ContainerDefaults.Apply(template, kept.Defaults));
             slot.Follow(workload.Sleep);
             yield return slot;
         }

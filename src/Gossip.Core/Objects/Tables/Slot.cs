@@ -13,21 +13,35 @@ namespace Gossip.Core.Tables;
 /// A derived pod and all that the tables say of it. Every node derives the same slots from the same rows.
 /// Mutable, owned by <see cref="SlotTable"/>; others read it during a turn and keep only its id.
 /// </summary>
-sealed class Slot
+/// <remarks>
+/// Every node has one for each pod, so it is small. What a template's pods share is in a <see cref="SlotShape"/>, and what few pods have
+/// is in <see cref="SlotDetails"/>.
+/// </remarks>
+sealed class Slot(SlotShape shape, SlotKey key)
 {
-    public required PodId Id { get; init; }
-    public required ObjectName Workload { get; init; }
+    SlotDetails details = SlotDetails.None;
+    Instant openedAt;
+    bool isOpen;
 
-    internal static Slot Desired(CatalogObject workload, PodId pod, PodTemplate template) => new()
+    /// <summary>One that no table has.</summary>
+    public Slot(PodId id, ObjectName workload, PodTemplate template) : this(new SlotShape(id, workload, template), id.Key) { }
+
+    public PodId Id => shape.IdOf(key);
+    public ObjectName Workload => shape.Workload;
+
+    /// <inheritdoc cref="SlotShape.Kind"/>
+    internal Kinds.WorkloadKind? Kind => shape.Kind;
+
+    internal static Slot Desired(CatalogObject workload, PodId pod, PodTemplate template)
     {
-        Id = pod,
-        Workload = workload.Name,
-        IsSinceV3 = workload.Birth.IsSinceV3,
-        IsSinceV6 = workload.Birth.IsSinceV6,
-        Template = template,
-        IsDesired = true,
-        Home = Kinds.ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?),
-    };
+        var shape = SlotShape.Of(workload, pod, template);
+        return new Slot(shape, pod.Key)
+        {
+            IsDesired = true,
+            Home = shape.Kind is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?),
+            InitialLabels = shape.Labels.With(shape.Kind?.OwnLabelsOf(workload.Name, pod, template) ?? Labels.Empty),
+        };
+    }
 
     /// <summary>Of a bare Pod the object's, else <c>WORKLOAD-HASH-ORDINAL</c>. Later runs add to it: see <see cref="RunTags"/>.</summary>
     public string Name => PodName.Of(this).ToString();
@@ -36,32 +50,40 @@ sealed class Slot
     public string NameOf(Admission? run) => run?.Identity.NameIn(Name) ?? Name;
 
     /// <inheritdoc cref="PodFacts.Renamed"/>
-    internal uint Renamed { get; set; }
+    internal uint Renamed { get => details.Renamed; set => DetailsUnless(value == 0)?.Renamed = value; }
     /// <inheritdoc cref="ObjectBirth.IsSinceV3"/>
-    internal bool IsSinceV3 { get; init; }
+    internal bool IsSinceV3 => shape.IsSinceV3;
 
     /// <summary>Of its workload: <see cref="ObjectBirth.IsSinceV6"/>.</summary>
-    internal bool IsSinceV6 { get; init; }
+    internal bool IsSinceV6 => shape.IsSinceV6;
 
     /// <summary>Its workload's <c>metadata.uid</c>.</summary>
     internal string ShownOwnerUid => Id.Workload.Shown(IsSinceV6);
 
-    public required PodTemplate Template { get; init; }
+    public PodTemplate Template => shape.Template;
 
     /// <summary>Of an instance's pod: its key and argument, which never change for one pod. Null for others.</summary>
-    internal Instance? Instance { get; set; }
+    internal Instance? Instance { get => details.Instance; set => DetailsUnless(value is null)?.Instance = value; }
 
     /// <summary>The node that should get this run if it can; none for most.</summary>
     internal NodeId PreferredHostOf(Epoch run) => run == Epoch.First && Instance is { } instance ? instance.PreferredHost : NodeId.None;
 
-    /// <summary>The template's labels with those that its kind adds. Written by <see cref="PodLabels"/>.</summary>
-    internal Labels InitialLabels { get => Ownership?.Labels ?? field ?? Template.Labels; set; }
+    /// <summary>The template's labels with those that its kind adds.</summary>
+    internal Labels InitialLabels
+    {
+        get => Ownership?.Labels ?? details.InitialLabels ?? shape.Labels;
+        init => DetailsUnless(ReferenceEquals(value, shape.Labels))?.InitialLabels = value;
+    }
 
     /// <summary>Null while its workload is its only owner. Written by <see cref="OwnershipBook"/>.</summary>
-    internal PodOwnership? Ownership { get; set; }
+    internal PodOwnership? Ownership { get => details.Ownership; set => DetailsUnless(value is null)?.Ownership = value; }
 
     /// <summary>What users wrote to its instances; null for nothing. Written by <see cref="PodLabels"/>.</summary>
-    internal ImmutableSortedDictionary<Epoch, PodMetadata>? Edits { get; set; }
+    internal ImmutableSortedDictionary<Epoch, PodMetadata>? Edits
+    {
+        get => details.Edits;
+        set => DetailsUnless(value is null)?.Edits = value;
+    }
 
     /// <summary>Of its latest instance. Services and budgets select by them.</summary>
     public Labels Labels => Edits is null ? InitialLabels : LabelsOf(LatestEpoch);
@@ -87,18 +109,18 @@ sealed class Slot
     public bool IsGated => !Template.SchedulingGates.IsEmpty || Forbidden is not null || IsLost;
 
     /// <summary>Which quota or LimitRange does not allow its next run; null if none. Written by <see cref="Quotas.QuotaBook"/>.</summary>
-    public string? Forbidden { get; internal set; }
+    public string? Forbidden { get => details.Forbidden; set => DetailsUnless(value is null)?.Forbidden = value; }
 
     /// <summary>It is a singleton, and there is nobody to grant it. Written by <see cref="VoterBook"/>.</summary>
     public bool LacksVoters { get; internal set; }
 
-    public Epoch LeastEpoch { get; internal set; }
+    public Epoch LeastEpoch { get => details.LeastEpoch; set => DetailsUnless(value == Epoch.None)?.LeastEpoch = value; }
 
     /// <summary>Why the runs before the least epoch ended.</summary>
     public RunEnd LeastBecause { get; internal set; }
 
     /// <summary>Its placement when it last fell asleep; null if it never did.</summary>
-    internal KeptPlacement? Kept { get; private set; }
+    internal KeptPlacement? Kept { get => details.Kept; private set => DetailsUnless(value is null)?.Kept = value; }
 
     /// <summary>The same, while the run that wakes has no node yet.</summary>
     internal KeptPlacement? Wake => Kept is { } kept && kept.Epoch == NextEpoch ? kept : null;
@@ -106,7 +128,7 @@ sealed class Slot
     internal bool WakesAs(Epoch run) => Kept?.Epoch == run;
 
     /// <summary>The last run that this node stopped to work on its volume, as for a backup. Other nodes do not know it.</summary>
-    internal Epoch? HeldRun { get; set; }
+    internal Epoch? HeldRun { get => details.HeldRun; set => DetailsUnless(value is null)?.HeldRun = value; }
 
     /// <summary>Its next run only continues the one that a hold stopped on that node. Nobody has evicted or deleted it since.</summary>
     internal bool ResumesOn(string node) => HeldRun is { } run && run.Next == NextEpoch && LeastEpoch <= run && Home == NodeId.Of(node);
@@ -125,19 +147,19 @@ sealed class Slot
 
     /// <summary>The admission does not drain, and is of a run that nobody has ended.</summary>
     public bool Counts(Admission admission) =>
-        !admission.Status.Draining && admission.Run.Epoch >= LeastEpoch && !FailedEpochs.Contains(admission.Run.Epoch);
+        !admission.IsDraining && admission.Run.Epoch >= LeastEpoch && !FailedEpochs.Contains(admission.Run.Epoch);
 
     /// <summary>This node has seen a placement of it since it was last wanted anew. Written by <see cref="PlacedPods"/>.</summary>
     internal bool WasPlaced { get; set; }
 
     public bool Succeeded { get; internal set; }
-    public ImmutableArray<Epoch> FailedEpochs { get; internal set; } = [];
+    public ImmutableArray<Epoch> FailedEpochs { get => details.FailedEpochs; set => DetailsUnless(value.IsEmpty)?.FailedEpochs = value; }
 
     /// <summary>It failed for good, as a completion of a Job or as a pod that must not repeat, and never runs again.</summary>
     public bool IsLost { get; internal set; }
 
     /// <summary>Its runs that may have started, if it must not repeat. There are two only until one has given way.</summary>
-    internal ImmutableArray<BegunRun> Begun { get; set; } = [];
+    internal ImmutableArray<BegunRun> Begun { get => details.Begun; set => DetailsUnless(value.IsEmpty)?.Begun = value; }
 
     /// <summary>Every admission the tables hold for it, first in order first (<see cref="Admission.Precedes"/>).</summary>
     public ImmutableArray<Admission> Admissions { get; internal set; } = [];
@@ -162,7 +184,7 @@ sealed class Slot
     /// <summary>What is read of it again and again. Its pod and winner may be those of another pod of the lot.</summary>
     internal RoundHead? LastRound => SummaryRow is { } row ? PodFacts.HeadOf(row) : null;
 
-    internal Row? SummaryRow { get; set; }
+    Row? SummaryRow => Facts?.LastSummary;
 
     /// <summary>What its rows say; null while there are none.</summary>
     internal PodFacts? Facts { get; set; }
@@ -189,13 +211,13 @@ sealed class Slot
     public Epoch NextEpoch => Epoch.Max(GreatestEpoch.Next, LeastEpoch);
 
     /// <summary>The gang that its template names; null for a pod on its own.</summary>
-    public Gang? Gang { get; internal set; }
+    public Gang? Gang { get => details.Gang; set => DetailsUnless(value is null)?.Gang = value; }
 
     /// <summary>
     /// The only node that may have it: a daemon's own, or the one that has its volumes. Null for any. That node calls its auctions, and
     /// asks nobody else.
     /// </summary>
-    public NodeId? Home { get; internal set; }
+    public NodeId? Home { get => details.Home; set => DetailsUnless(value is null)?.Home = value; }
 
     /// <summary>The files of its claims are on one node.</summary>
     public bool IsPinned => Claims is not null && Home is not null;
@@ -206,20 +228,29 @@ sealed class Slot
     public bool MayGoTo(NodeId node) => !HasHomeOtherThan(node) && Claims?.ObjectionsTo(this)?.Invoke(node) is null;
 
     /// <summary>Where its claims are looked up; null for a pod without any.</summary>
-    internal ClaimBook? Claims { get; set; }
+    internal ClaimBook? Claims { get => details.Claims; set => DetailsUnless(value is null)?.Claims = value; }
 
     /// <summary>What placing it has to do with other pods; null when nothing.</summary>
-    internal PlacementRules? Rules { get; set; }
+    internal PlacementRules? Rules { get => details.Rules; set => DetailsUnless(value is null)?.Rules = value; }
 
     /// <summary>Where it is counted, while it has rules.</summary>
-    internal ImmutableArray<Place> Places { get; set; } = [];
+    internal ImmutableArray<Place> Places { get => details.Places; set => DetailsUnless(value.IsEmpty)?.Places = value; }
 
     /// <summary>Which disruption budgets count it, and how.</summary>
-    internal BudgetShare Budgets { get; set; } = BudgetShare.None;
+    internal BudgetShare Budgets { get => details.Budgets; set => DetailsUnless(value == BudgetShare.None)?.Budgets = value; }
 
     /// <summary>The number of the change that touched it last (<see cref="SlotTable.Version"/>).</summary>
     public ulong Version { get; internal set; }
 
     /// <summary>On this node's monotonic clock, since when the slot has been open; null while it is not.</summary>
-    public Instant? OpenSince { get; internal set; }
+    public Instant? OpenSince { get => isOpen ? openedAt : null; set => (isOpen, openedAt) = (value is not null, value ?? default); }
+
+    /// <summary>It is in <see cref="SlotTable.Watching"/>.</summary>
+    internal bool IsWatched { get; set; }
+
+    /// <summary>Its position among the slots of its template. Written by <see cref="PlacedPods"/>.</summary>
+    internal int IndexInTemplate { get; set; }
+
+    /// <summary>The details to write to. Null if it has none and the value is the usual one, so that nothing needs to be written.</summary>
+    SlotDetails? DetailsUnless(bool isUsual) => details != SlotDetails.None ? details : isUsual ? null : details = new SlotDetails();
 }

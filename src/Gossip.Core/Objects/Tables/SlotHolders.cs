@@ -50,7 +50,7 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
 
     /// <summary>Whether time alone may open the slot while the node is still suspect. Only for pods that may run twice.</summary>
     public bool MayBeReplacedEarly(Slot slot, Admission admission) =>
-        IsSilent(admission.Node) && timings.ReplacesEarly && admission.Status.Ready
+        IsSilent(admission.Node) && timings.ReplacesEarly && admission.IsReady
         && slot is { Home: null, Claims: null, Gang: null }
         && slot.Template is { LossGrace: null, IsSingleton: false, KeepsNewest: false, StopsAlone: false, StopsFirst: false }
         && slot.Template.RuntimeClass != RuntimeNames.InProcess // the host app's code owns its ordinal
@@ -58,7 +58,7 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
 
     /// <summary>It counts, and has ended or its node is live, or dead for less than the grace.</summary>
     bool IsActive(Slot slot, Admission admission, Instant now) => slot.Counts(admission)
-        && (admission.Status.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now) && !IsLeftBehind(slot, admission));
+        && (admission.HasEnded || nodes.Answers(admission.Node, slot.Template.LossGrace, now) && !IsLeftBehind(slot, admission));
 
     /// <summary>Its volume has a new owner, and its node is not there to give the pod up. So the grace has nothing left to save.</summary>
     bool IsLeftBehind(Slot slot, Admission admission) =>
@@ -82,7 +82,7 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
     Admission? Serving(Slot slot)
     {
         foreach (var admission in slot.Admissions)
-            if (admission.Status.Ready && slot.Counts(admission) && members.Find(admission.Node) is { HasPods: true, SilentSince: null })
+            if (admission.IsReady && slot.Counts(admission) && members.Find(admission.Node) is { HasPods: true, SilentSince: null })
                 return admission;
         return null;
     }

@@ -22,11 +22,11 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     readonly Catalog catalog = new();
     readonly NodeBook nodes;
     readonly PriorityBook priorities;
-    readonly SlotSet<PodId> slots = new(slot => slot.Id);
+    readonly KeyedSet<PodId, Slot> slots = new(slot => slot.Id);
     readonly FactsBook facts;
-    readonly SlotSet<PodName> byName = new(PodName.Of);
+    readonly SlotNames names;
     readonly AdmissionBook admissions;
-    readonly SlotSet<PodId> watched = new(slot => slot.Id);
+    readonly WatchedSlots watched = new();
     readonly Garbage garbage;
     ITableObserver[] observers = [];
     bool loading = true;
@@ -47,8 +47,9 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Runs = new SlotRuns(this, members);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
-        Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, byName, nodes, members));
-        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members), Ownership);
+        names = new SlotNames(slots);
+        Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, names, nodes, members));
+        garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, names, nodes, members), Ownership);
     }
 
     /// <summary>Takes what the store gave back, once, before the first input and before any clock was read.</summary>
@@ -93,13 +94,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal int CountBegun(CatalogObject job) => facts.CountBegun(job);
 
     /// <summary>The pod that people mean by a name: a wanted one, where an unwanted one has the name as well.</summary>
-    public Slot? Find(string @namespace, string podName) => byName.Find(PodName.Of(@namespace, podName));
+    public Slot? Find(string @namespace, string podName) => names.Find(@namespace, podName);
 
     /// <summary>All of them. The order is the same wherever the same changes came in the same order.</summary>
     public IReadOnlyCollection<Slot> Slots => slots;
 
     /// <summary>The same by id, for observers to read.</summary>
-    internal SlotSet<PodId> ById => slots;
+    internal KeyedSet<PodId, Slot> ById => slots;
 
     /// <summary>Admissions of a node, whatever their pods: what the node itself answers for. In order of uid.</summary>
     public IEnumerable<Admission> AdmissionsOf(NodeId node) => admissions.Of(node);
@@ -109,11 +110,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <inheritdoc cref="AdmissionBook.HasAnyBut"/>
     internal bool TellsOfOthers(NodeId node) => admissions.HasAnyBut(node);
 
-    /// <summary>
-    /// Desired and unfinished slots that no live node holds: open, or standing on a node that is dead for less than
-    /// the grace. Only these can change by the mere passing of time, so a tick looks at no others. In order of id.
-    /// </summary>
-    public IEnumerable<Slot> Watching => watched.OrderBy(slot => slot.Id);
+    /// <inheritdoc cref="WatchedSlots"/>
+    public IEnumerable<Slot> Watching => watched.InOrder;
 
     /// <summary>Rows that nobody needs any more, for any node to remove.</summary>
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
@@ -136,6 +134,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public void OnRow(in RowChange change, Turn turn) => Apply(change, turn.Now);
 
     public void OnMember(in MemberChange change, Turn turn) => Apply(change, turn.Now);
+
+    public void OnSettled(Turn turn)
+    {
+        slots.Shrink();
+        names.Shrink();
+        watched.Shrink();
+    }
 
     public void Apply(in RowChange change, Now now)
     {
@@ -263,7 +268,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 Dirty.AddRange(WatchedIds()); // rules between pods may mean others now, and let them go elsewhere
                 break;
             case KindRole.Claim: // the volumes of own pods, and of those that wait, may be elsewhere now
-                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.Select(slot => slot.Id))
+                Dirty.AddRange(AdmissionsOf(members.Self).Select(own => own.Run.Pod).Concat(watched.All.Select(slot => slot.Id))
                     .Where(pod => Find(pod)?.Claims is not null));
                 break;
             case KindRole.PodMetadata when PodMetadataKind.RunOf(changed.Name) is { } run:
@@ -308,7 +313,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (slot.IsDesired == isDesired) return;
         slot.IsDesired = isDesired;
         foreach (var observer in observers) observer.OnWanted(slot);
-        if (isDesired) byName.Put(slot);
+        if (isDesired) names.Put(slot);
         Touch(slot.Id, now);
     }
 
@@ -332,15 +337,14 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         {
             slot.OpenSince = replaced.OpenSince;
             slot.Facts = replaced.Facts;
-            watched.Remove(replaced);
+            watched.Set(replaced, false);
         }
         else facts.Join(slot);
         if (replaced is null && slot.Facts is { } known) // its admissions were here before it
             foreach (var admission in known.Admissions) nodes.TenantVersions[admission.Node] = Version;
         slots.Put(slot);
-        if (replaced is not null) workload.Slots.Remove(replaced);
-        workload.Slots.Add(slot);
-        byName.Put(slot);
+        workload.Slots.Put(slot);
+        names.Put(slot);
         Tell(replaced, slot);
         Touch(pod, now);
     }
@@ -359,7 +363,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         else facts.Of(pod).Put(next);
         if (next is null) nodes.RemoveIfGone(held!.Node, admissions);
         // Of what is over in a Job those pods stay whose nodes still tell how they ended, and no others.
-        if (!loading && held?.Status.HasEnded != next?.Status.HasEnded && catalog.Find(pod.Workload) is { } job
+        if (!loading && held?.HasEnded != next?.HasEnded && catalog.Find(pod.Workload) is { } job
             && (job.End is not null || facts.Find(pod) is { Loss: not null })) Derive(job, gone: false, now);
         Touch(pod, now);
     }
@@ -370,17 +374,16 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Dirty.Add(pod);
         var known = facts.Find(pod);
         var slot = Find(pod);
-        if (known is not null) garbage.Note(pod, known, isStray: slot is null);
+        if (known is not null) garbage.Note(pod, known);
         if (slot is null && known is { IsEmpty: true }) facts.Drop(pod, catalog.Find(pod.Workload));
         if (slot is null) return;
         known?.CopyTo(slot);
         slot.Follow(catalog.Find(pod.Workload)?.Sleep ?? SleepState.Initial);
-        if (known is not null && known.Renamed != slot.Renamed) byName.Rekey(slot, known.Renamed, static (one, to) => one.Renamed = to);
+        if (known is not null && known.Renamed != slot.Renamed) names.Rename(slot, known.Renamed);
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);
-        else if (slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members)) watched.Put(slot);
-        else if (watched.Count > 0) watched.Remove(slot);
+        else watched.Set(slot, slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members));
         if (!loading) UpdateOpenSince(slot, now.Monotonic);
     }
 
@@ -388,10 +391,10 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     {
         slots.Remove(slot);
         Tell(slot, null);
-        watched.Remove(slot);
+        watched.Set(slot, false);
         catalog.Find(slot.Id.Workload)?.Slots.Remove(slot);
-        byName.Remove(slot);
+        names.Remove(slot);
         facts.Part(slot);
-        if (slot.Facts is { } left) garbage.Note(slot.Id, left, isStray: true);
+        if (slot.Facts is { } left) garbage.Note(slot.Id, left);
     }
 }

@@ -28,12 +28,12 @@ readonly record struct Tenant(PodRun Run, PodTemplate Template, int Priority, St
         var tenants = new List<Tenant>();
         foreach (var admission in slots.AdmissionsOf(node))
             if (Counts(admission) && slots.Find(admission.Run.Pod) is { } slot)
-                tenants.Add(Of(admission, slot, admission.Status.Draining || PodJudge.IsOver(slot, admission.Run.Epoch)));
+                tenants.Add(Of(admission, slot, admission.IsDraining || PodJudge.IsOver(slot, admission.Run.Epoch)));
         return tenants;
     }
 
     /// <summary>It has not ended, so that it has its room.</summary>
-    internal static bool Counts(Admission admission) => admission.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
+    internal static bool Counts(Admission admission) => admission.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
 
     internal static Tenant Of(Admission admission, Slot slot, bool isLeaving) =>
         new(admission.Run, slot.Template, admission.Priority, admission.AdmittedAt)

@@ -44,7 +44,7 @@ sealed class UseEstimates
 
     public void Learn(Slot slot)
     {
-        if (slot.Admissions is not [{ Status.Use: { } use }, ..] || byWorkload.GetValueOrDefault(slot.Id.Workload) == use) return;
+        if (slot.Admissions is not [{ Use: { } use }, ..] || byWorkload.GetValueOrDefault(slot.Id.Workload) == use) return;
 
         // Entries outlive their pods for the sake of successors, so those of deleted workloads pile up.
         if (byWorkload.Count >= MaxWorkloads) byWorkload.Clear();

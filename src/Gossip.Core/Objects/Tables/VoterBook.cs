@@ -6,7 +6,7 @@ namespace Gossip.Core.Tables;
 /// <summary>By whose majority singletons run, as far as this node knows; it marks the singletons that nobody could grant.</summary>
 /// <param name="objects">Where the list is.</param>
 /// <param name="slots">Those to mark.</param>
-sealed class VoterBook(Catalog objects, SlotSet<PodId> slots) : ITableObserver
+sealed class VoterBook(Catalog objects, KeyedSet<PodId, Slot> slots) : ITableObserver
 {
     /// <summary>Null while nobody is named.</summary>
     public VoterList? List { get; private set; }

@@ -291,7 +291,7 @@ sealed record PodView(
         CreatedAt = new WallTime(run.Placement.AdmittedAt.UnixMilliseconds),
         Standing = run.Placement,
         NodeName = run.NodeName,
-        Phase = run.Placement.Status.Phase,
+        Phase = run.Placement.Phase,
         PendingBecause = "",
         Deleting = run.IsTerminating,
         Written = null,
@@ -364,10 +364,10 @@ sealed record PodView(
     public bool HasEnded => Phase is PodPhase.Succeeded or PodPhase.Failed;
 
     /// <summary>Whether its admission says that it is ready.</summary>
-    public bool Ready => Standing is { Status.Ready: true };
+    public bool Ready => Standing is { IsReady: true };
 
     /// <summary>The pod's address; empty when it has none yet.</summary>
-    public string Ip => Standing?.Status.Ip ?? "";
+    public string Ip => Standing?.Ip ?? "";
 }
 
 /// <summary>The addresses behind a Service: every ready pod that it selects, on a live node.</summary>

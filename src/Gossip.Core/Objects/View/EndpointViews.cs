@@ -32,10 +32,10 @@ sealed class EndpointViews(IMemberList members)
     public EndpointIndex Build(ObjectIndex newObjects, PodIndex newPods, ulong version)
     {
         HashSet<ObjectName> moved = [], edited = [];
-        foreach (var (before, after) in newPods.Placed.Since(pods.Placed))
+        foreach (var (before, after) in services.Count == 0 ? [] : newPods.Placed.Since(pods.Placed))
         {
-            if (before is not null) Move(before, isAdded: false, moved);
-            if (after is not null) Move(after, isAdded: true, moved);
+            if (before is not null && HasAddress(before)) Move(before, isAdded: false, moved);
+            if (after is not null && HasAddress(after)) Move(after, isAdded: true, moved);
         }
         foreach (var (before, after) in newObjects.Since(objects))
             if ((before ?? after)!.Name is var name && ObjectKinds.RoleOf(name) == KindRole.Service) edited.Add(name);
@@ -67,7 +67,7 @@ sealed class EndpointViews(IMemberList members)
 
     static bool HasAddress(PodView pod) => pod.Admissions.Any(HasAddress);
 
-    static bool HasAddress(Admission run) => run.Status is { Ip.Length: > 0, HasEnded: false };
+    static bool HasAddress(Admission run) => run.Has(StatusFlags.HasAddress) && !run.HasEnded;
 
     /// <summary>An instance that is ending keeps the labels that were written to it.</summary>
     static bool Selects(Selector selector, PodView pod) => pod.Edits is null
@@ -76,10 +76,11 @@ sealed class EndpointViews(IMemberList members)
 
     void Move(PodView pod, bool isAdded, HashSet<ObjectName> moved)
     {
-        if (!HasAddress(pod)) return;
-        var labels = pod.Edits is null ? pod.InitialLabels : pod.Admissions.SelectMany(run => pod.LabelsOf(run.Run.Epoch)).Distinct();
+        var labels = pod.Edits is null ? pod.InitialLabels : LabelsOfRuns(pod);
         foreach (var (key, value) in labels.Append(new("", "")))
-            foreach (var service in byLabel.GetValueOrDefault(new LabelKey(pod.Namespace, key, value)) ?? [])
+        {
+            if (!byLabel.TryGetValue(new LabelKey(pod.Namespace, key, value), out var candidates)) continue;
+            foreach (var service in candidates)
             {
                 if (!Selects(service.Selector, pod)) continue;
                 var at = service.Pods.BinarySearch(pod, PodOrder);
@@ -87,7 +88,11 @@ sealed class EndpointViews(IMemberList members)
                 else if (!isAdded && at >= 0) service.Pods.RemoveAt(at);
                 moved.Add(service.Name);
             }
+        }
     }
+
+    static IEnumerable<KeyValuePair<string, string>> LabelsOfRuns(PodView pod) =>
+        pod.Admissions.SelectMany(run => pod.LabelsOf(run.Run.Epoch)).Distinct();
 
     void Read(ObjectName name)
     {
@@ -128,10 +133,10 @@ sealed class EndpointViews(IMemberList members)
         && (pod.Edits is null || service.Selector.Matches(pod.LabelsOf(run.Run.Epoch)));
 
     EndpointView EndpointOf(PodView pod, Admission run, Service service) =>
-        new(run.Status.Ip, pod.Name, members.NameOf(run.Node), pod.Uid)
+        new(run.Ip, pod.Name, members.NameOf(run.Node), pod.Uid)
         {
             Hostname = HostnameOf(pod, service.Name.Name),
-            IsServing = run.Status.Ready || run.Status.Phase == PodPhase.Running && run.Status.Containers.All(container =>
+            IsServing = run.IsReady || run.Phase == PodPhase.Running && run.Status.Containers.All(container =>
                 container.Ready || pod.Template.Find(container.Name) is not { Role: not ContainerRole.Ephemeral }),
         };
 

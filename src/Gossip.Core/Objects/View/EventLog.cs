@@ -15,8 +15,15 @@ sealed class EventLog
     /// <summary>Room for the placements that can be kept, and three changes of each.</summary>
     const int MaxDeferred = 4 * Kept;
 
-    /// <param name="IsNew">It makes at least one event that no other repeats.</param>
-    readonly record struct Deferred(Action Note, bool IsNew);
+    sealed record Worded(
+        ObjectName About, string Uid, bool Warning, string Reason, string Message, WallTime At, int Times, string? Node, string Container)
+        : IDeferredEvents
+    {
+        public bool IsNew => false;
+
+        public void NoteIn(EventLog log) => log.Add(About, Uid, Warning, Reason, Message, At, Times, Node, Container);
+    }
+
 
     readonly record struct Key(ObjectName About, string AboutUid, string Reason, string Message);
 
@@ -25,7 +32,7 @@ sealed class EventLog
     readonly Lock gate = new();
     readonly List<EventView> events = []; // oldest first, and contiguous because each view copies them
     readonly Dictionary<Key, EventView> known = [];
-    readonly List<Deferred> deferred = []; // oldest first, and all newer than the events
+    readonly List<IDeferredEvents> deferred = []; // oldest first, and all newer than the events
     long deferredInAll;
     bool isWording;
     int dropped; // at the front, removed in batches
@@ -40,17 +47,15 @@ sealed class EventLog
         lock (gate)
         {
             if (isWording) Add(about, uid, warning, reason, message, at, times, node, container);
-            else Defer(() => Add(about, uid, warning, reason, message, at, times, node, container), isNew: false);
+            else Defer(new Worded(about, uid, warning, reason, message, at, times, node, container));
         }
     }
 
-    /// <param name="note">Calls <see cref="Note"/> any number of times, later or never. It must read nothing that changes.</param>
-    /// <param name="isNew">It makes at least one event that no other repeats.</param>
-    public void Defer(Action note, bool isNew)
+    public void Defer(IDeferredEvents change)
     {
         lock (gate)
         {
-            deferred.Add(new Deferred(note, isNew));
+            deferred.Add(change);
             deferredInAll++;
             snapshot = null;
             if (deferred.Count < MaxDeferred) return;
@@ -84,7 +89,7 @@ sealed class EventLog
     void Word(int count)
     {
         isWording = true;
-        for (var i = CountOutdated(count); i < count; i++) deferred[i].Note();
+        for (var i = CountOutdated(count); i < count; i++) deferred[i].NoteIn(this);
         isWording = false;
         deferred.RemoveRange(0, count);
     }

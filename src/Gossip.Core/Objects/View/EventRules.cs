@@ -110,36 +110,12 @@ static class EventRules
     {
         if ((after ?? before) is not { } admission || slots.Runs.SlotNameOf(admission.Run.Pod) is not { } name) return;
         var node = nodeName(admission.Node);
-        var hasMoveFailed = after?.Status.Reason == PodReasons.MoveFailed && before?.Status.Reason != PodReasons.MoveFailed;
+        var hasMoveFailed = HasMoveFailed(after) && !HasMoveFailed(before);
         if (hasMoveFailed && slots.Objects.Find(admission.Run.Pod.Workload) is { } workload) // the pod itself is gone in a moment
             events.Note(workload.Name, workload.ShownUid, true, PodReasons.MoveFailed, $"On {node}: {after!.Status.Message}", at);
-        // A placement is an event, and so is the first note or start of a run.
-        var isNew = before is null
-            || (before.Status.Containers.IsEmpty && after?.Status is { Notes.IsEmpty: false } or { Phase: PodPhase.Running });
-        events.Defer(() => NoteAdmission(before, after, name.ToObjectName(), node, events, at), isNew);
+        events.Defer(new PlacementEvents(before, after, name, node, at));
     }
 
-    static void NoteAdmission(Admission? before, Admission? after, ObjectName slot, string node, EventLog events, WallTime at)
-    {
-        var admission = (after ?? before)!;
-        var about = slot with { Name = admission.Identity.NameIn(slot.Name) };
-        var uid = admission.Identity.Uid;
-        if (before is null)
-            events.Note(
-                about, uid, false, "Scheduled",
-                Words($"Successfully assigned {about.Namespace}/{about.Name} to {node}", admission.Birth.Winner),
-                new WallTime(admission.AdmittedAt.UnixMilliseconds));
-        if (after is null)
-        {
-            events.Note(about, uid, false, "Killing", $"Removed from {node}", at, node: node);
-            return;
-        }
-        if (after.Status.Draining && before is not { Status.Draining: true })
-            events.Note(about, uid, false, "Killing", Words($"Stopping on {node}", after.Status.Message), at, node: node);
-        new PodEvents((warning, reason, message, times, container) =>
-                events.Note(about, uid, warning, reason, message, at, times, node, container))
-            .Compare(before?.Status, after.Status);
-    }
-
-    static string Words(string what, string detail) => detail.Length == 0 ? what : $"{what}: {detail}";
+    static bool HasMoveFailed(Admission? placement) =>
+        placement?.Has(StatusFlags.HasReason) == true && placement.Status.Reason == PodReasons.MoveFailed;
 }

@@ -23,5 +23,5 @@ static class JobViews
     }
 
     static bool HasFailedAndStays(Slot slot) => slot is { IsLost: false, Succeeded: false }
-        && slot.Admissions.Any(run => slot.Counts(run) && run.Status.Phase == PodPhase.Failed);
+        && slot.Admissions.Any(run => slot.Counts(run) && run.Phase == PodPhase.Failed);
 }

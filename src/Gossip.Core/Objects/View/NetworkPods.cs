@@ -63,7 +63,7 @@ sealed class NetworkPods
         {
             // Such a pod cannot start until the tunnel has left its port.
             if (placement.Node == self && NetworkStatus.HasVpnPort(slot.Template)) return true;
-            if (placement.Status.StartedAt == default && placement.Status.Ip.Length == 0) continue;
+            if (!placement.Has(StatusFlags.IsPrepared | StatusFlags.HasAddress)) continue;
             if (placement.Node == self) return true;
             hasStarted = true;
         }

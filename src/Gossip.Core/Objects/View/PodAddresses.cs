@@ -16,7 +16,7 @@ sealed class PodAddresses(SlotTable slots, IMemberList members)
 
     public void Note(Admission? before, Admission? after)
     {
-        if (before?.Status.Ip == after?.Status.Ip || nodes?.Contains((after ?? before)!.Node) != true) return;
+        if (nodes?.Contains((after ?? before)?.Node ?? NodeId.None) != true || before?.Ip == after?.Ip) return;
         Count(before, -1);
         Count(after, 1);
     }
@@ -55,7 +55,7 @@ sealed class PodAddresses(SlotTable slots, IMemberList members)
 
     void Count(Admission? placement, int by)
     {
-        if (Ipv4.TryParse(placement?.Status.Ip) is not { } address) return;
+        if (Ipv4.TryParse(placement?.Ip) is not { } address) return;
         var count = CollectionsMarshal.GetValueRefOrAddDefault(users, address, out var wasUsed) += by;
         if (count == 0) users.Remove(address);
         if (count == 0 || !wasUsed) Toggle(address);

@@ -66,5 +66,5 @@ sealed class PodEvents(Action<bool, string, string, int, string> note)
         return null;
     }
 
-    static string Words(string what, string detail) => detail.Length == 0 ? what : $"{what}: {detail}";
+    public static string Words(string what, string detail) => detail.Length == 0 ? what : $"{what}: {detail}";
 }

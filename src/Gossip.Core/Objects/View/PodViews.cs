@@ -49,7 +49,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
 
     public PodIndex Build(Instant now)
     {
-        var due = changed ?? [.. index.All.Select(pod => pod.Id), .. slots.Slots.Where(IsIncluded).Select(slot => slot.Id)];
+        var due = changed ?? AllPods();
         due.UnionWith(transient);
         if (claimsChanged) due.UnionWith(claimants);
         due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && ShownName(slot) != index.Find(pod)?.SlotName));
@@ -66,6 +66,14 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         }
         gangs.Clear();
         return index = index.With(removed, added);
+    }
+
+    HashSet<PodId> AllPods()
+    {
+        HashSet<PodId> all = new(includes is null ? slots.Slots.Count : index.All.Count);
+        all.UnionWith(index.All.Select(pod => pod.Id));
+        all.UnionWith(slots.Slots.Where(IsIncluded).Select(slot => slot.Id));
+        return all;
     }
 
     /// <summary>Each pod of a gang shows how the whole gang does.</summary>
@@ -156,7 +164,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         var error = FailedOnce.ErrorOf(slot);
         var written = WrittenStatus.Of(slot, epoch);
         var hasFailed = error is not null || written?.Failure is not null;
-        var phase = standing?.Status.Phase
+        var phase = standing?.Phase
             ?? (hasFailed ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
         if (standing is null && phase == PodPhase.Pending && ReplacedAt(slot, epoch) is { } at && at.Value > created.Value) created = at;
         return new PodView(

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using MessagePack;
@@ -31,10 +32,10 @@ static class RowCodec
         writer.Write(row.Uid.Birth.Seq);
         writer.Write((byte)row.Kind);
         writer.WriteArrayHeader(row.Count);
-        foreach (var cell in row)
+        for (var cell = row.GetEnumerator(); cell.MoveNext();)
         {
             writer.WriteArrayHeader(6);
-            writer.Write(cell.Field);
+            writer.WriteString(cell.Name);
             if (cell.Dot.Writer == row.Uid.Birth.Writer) writer.WriteNil();
             else writer.Write(cell.Dot.Writer.Value);
             writer.Write(cell.Dot.Seq);
@@ -79,16 +80,18 @@ static class RowCodec
         var kind = (RowKind)reader.ReadByte();
         var count = reader.ReadArrayHeader();
         if (count is < 1 or > Limits.Cells) throw Bad("cells");
-        var cells = ImmutableArray.CreateBuilder<Cell>(count);
+        // Most rows are placements, whose few cells need no array.
+        var few = default(InlineArray4<Cell>);
+        var cells = count <= 4 ? few[..count] : new Cell[count];
         for (var i = 0; i < count; i++)
         {
             var cell = ReadCell(ref reader, uid);
             if (i == 0 && (cell.Field != Fields.Birth || cell.Dot != uid.Birth)) throw Bad("birth");
             if (i > 0 && string.CompareOrdinal(cells[i - 1].Field, cell.Field) >= 0) throw Bad("order of cells");
-            cells.Add(cell);
+            cells[i] = cell;
         }
         Codec.SkipRest(ref reader, fields - 4);
-        return new Row(uid, kind, cells.MoveToImmutable());
+        return new Row(uid, kind, cells);
     }
 
     /// <summary>Reads a row out of a list; null for a poison one, after which the next can still be read.</summary>

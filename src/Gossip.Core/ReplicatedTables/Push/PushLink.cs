@@ -24,8 +24,8 @@ sealed class PushLink(NodeId child)
 
     static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(20);
 
-    FairQueue<(Uid Row, NodeId End)>? order;
-    Dictionary<(Uid Row, NodeId End), QueuedUpdate>? queue; // never enumerated
+    readonly FairQueue<(Uid Row, NodeId End)> order = new(UpdatesPerTurn);
+    readonly Dictionary<(Uid Row, NodeId End), QueuedUpdate> queue = []; // never enumerated
     Instant measuredAt;
 
     public NodeId Child => child;
@@ -41,7 +41,7 @@ sealed class PushLink(NodeId child)
     /// fills no buffer.
     /// </summary>
     public bool CanSend =>
-        queue is not null && (IsBusy ? Unacknowledged.Count == 0 : !Unacknowledged.Exists(static batch => batch.IsFrame));
+        queue.Count > 0 && (IsBusy ? Unacknowledged.Count == 0 : !Unacknowledged.Exists(static batch => batch.IsFrame));
 
     public void Measure(TimeSpan sample, Instant now)
     {
@@ -61,23 +61,18 @@ sealed class PushLink(NodeId child)
     /// <summary>A newer state of a row replaces the one that waits. An update that was sent before may be the older of the two.</summary>
     public void Add(in QueuedUpdate queued)
     {
-        queue ??= [];
         var key = (queued.Update.Uid, queued.Update.End);
-        if (queue.Count < MaxQueued && queue.TryAdd(key, queued)) (order ??= new(UpdatesPerTurn)).Enqueue(queued.Namespace, key);
+        if (queue.Count < MaxQueued && queue.TryAdd(key, queued)) order.Enqueue(queued.Namespace, key);
         else if (queued.Bypasses == 0 && queue.ContainsKey(key)) queue[key] = queued;
     }
 
     /// <summary>The update whose turn it is; null for none.</summary>
-    public QueuedUpdate? Peek() => queue?[order!.Peek()];
+    public QueuedUpdate? Peek() => queue.Count == 0 ? null : queue[order.Peek()];
 
-    public void Dequeue()
-    {
-        queue!.Remove(order!.Dequeue());
-        if (queue.Count > 0) return;
-        // A burst must not leave large buffers behind.
-        queue = null;
-        order = null;
-    }
+    public void Dequeue() => queue.Remove(order.Dequeue());
+
+    /// <summary>Frees the room that a burst has needed.</summary>
+    public void Shrink() => queue.TrimExcess();
 
     /// <summary>Empties the queue.</summary>
     public List<QueuedUpdate> TakeAll()

@@ -37,17 +37,19 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Batches that are remembered, so that one which is sent again is not forwarded again.</summary>
     const int MaxReceived = 256;
 
-    /// <summary>A buffer that a large frame has grown beyond this is kept only until the burst is over.</summary>
-    const int MaxKeptBytes = 64 * 1024;
+    /// <summary>The buffers that a frame of more than this has grown are kept only until the burst is over.</summary>
+    const int MaxKeptBytes = 8 * 1024;
 
     static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1), LargeBufferKeptFor = TimeSpan.FromSeconds(10);
 
     readonly SortedList<NodeId, PushLink> links = [];
     readonly PushLimit limit = new(timings);
     readonly List<Branch> branches = [];
+    readonly List<QueuedUpdate> sending = [];
+    readonly List<int> ends = []; // of the bytes of each update that is being sent
     readonly HashSet<(NodeId Sender, ulong Seq)> received = [];
     readonly Queue<(NodeId Sender, ulong Seq)> receivedInOrder = [];
-    WireBuffer scratch = new();
+    readonly WireBuffer scratch = new();
     ulong seq = random.Next() >> 34;
     Instant? wakesAt, lossAt, largeAt;
     bool hasWork, wasDelayed;
@@ -129,7 +131,11 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         var now = turn.Monotonic;
         if (now - largeAt > LargeBufferKeptFor)
         {
-            scratch = new WireBuffer();
+            scratch.Clear();
+            scratch.Shrink();
+            sending.TrimExcess();
+            ends.TrimExcess();
+            foreach (var link in links.Values) link.Shrink();
             largeAt = null;
         }
         if (!hasWork) return;
@@ -168,18 +174,16 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Returns the number of batches sent.</summary>
     int SendQueue(PushLink link, bool leavesAcknowledge, Turn turn)
     {
-        List<QueuedUpdate> updates = [];
         link.ForgetOldSamples(turn.Monotonic);
         var bytes = scratch;
         bytes.Clear();
-        var ends = new List<int>();
         var needsFrame = false;
         for (; link.Peek() is { } queued; link.Dequeue())
         {
             var start = bytes.Length;
             queued.Update.AppendTo(bytes);
             if (start > 0 && bytes.Length > MaxFrameBytes) break; // the rest waits for the frame's acknowledgement
-            updates.Add(queued);
+            sending.Add(queued);
             ends.Add(bytes.Length);
             needsFrame |= bytes.Length - start > RowPush.MaxDatagramBytes || bytes.Length > MaxBytesByDatagram;
         }
@@ -190,8 +194,10 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         {
             next = first + 1;
             while (next < ends.Count && (needsFrame || ends[next] - start <= RowPush.MaxDatagramBytes)) next++;
-            Send(link, updates[first..next], bytes.WrittenMemory[start..ends[next - 1]], leavesAcknowledge, turn);
+            Send(link, sending[first..next], bytes.WrittenMemory[start..ends[next - 1]], leavesAcknowledge, turn);
         }
+        sending.Clear();
+        ends.Clear();
         return link.CanSend ? batches + SendQueue(link, leavesAcknowledge, turn) : batches;
     }
 

@@ -65,7 +65,4 @@ interface ITables
 
     /// <summary>Moves with every change of any row: the node's resource version.</summary>
     ulong Version { get; }
-
-    /// <summary>The <see cref="Version"/> at which the row last changed here.</summary>
-    ulong VersionOf(Uid uid);
 }

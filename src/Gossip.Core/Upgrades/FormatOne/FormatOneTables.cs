@@ -19,7 +19,7 @@ sealed class FormatOneTables
         var table = new RowTable();
         var recovery = new Recovery(table, new HybridClock());
         recovery.Read(contents);
-        admissions = [.. table.Rows(RowKind.Admission).Select(row => PodFacts.Read(row, held: null)).OfType<Admission>()];
+        admissions = [.. table.Rows(RowKind.Admission).Select(row => Admission.Read(row)).OfType<Admission>()];
         owners = [.. table.Rows(RowKind.Admission).Where(row => row.Cells.Any(cell => cell.Dot.Writer == recovery.Writer))
             .Select(PodFacts.ReadNode).OfType<NodeId>()];
     }
@@ -35,7 +35,7 @@ sealed class FormatOneTables
     {
         List<ReadOnlyMemory<byte>> records = [];
         var record = new WireBuffer();
-        var running = admissions.FindAll(admission => !admission.Status.HasEnded);
+        var running = admissions.FindAll(admission => !admission.HasEnded);
         foreach (var peer in running.Select(admission => admission.Node).Where(node => node != self).Distinct())
         {
             JournalRecord.WritePeer(record, new KnownPeer(peer, NodeAddress.None, PeerStanding.MayRunPods));

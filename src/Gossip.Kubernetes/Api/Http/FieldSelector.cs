@@ -65,6 +65,13 @@ sealed partial class FieldSelector
         return new FieldSelector(terms);
     }
 
+    public bool Mentions(string field)
+    {
+        for (var i = 0; i < terms.Count; i++)
+            if (terms[i].Name == field) return true;
+        return false;
+    }
+
     /// <summary>Whether an object with this value in one field may match.</summary>
     public bool Allows(string field, string value)
     {

@@ -60,7 +60,7 @@ readonly record struct PodRow(PodRowState State, string Reason = "", string Mess
     public static PodRow Of(PodView pod, ClusterIndex cluster)
     {
         // First, because a container that ends on SIGTERM has an exit code, and that is no failure.
-        if (pod.Deleting || pod.Standing is { Status.Draining: true }) return new(PodRowState.Terminating);
+        if (pod.Deleting || pod.Standing is { IsDraining: true }) return new(PodRowState.Terminating);
         if (pod.Phase == PodPhase.Succeeded) return new(PodRowState.Succeeded, PodReasons.Completed);
         if (pod.Phase == PodPhase.Failed) return OfFailed(pod);
         if (pod.Standing is not { Status: var status })

@@ -83,8 +83,10 @@ static class PodInstances
             ? EndingOf(pod, cluster).FirstOrDefault(ending => ending.Standing!.Status.Reason == PodReasons.Preempted)
             : null;
 
-    static bool IsAwaited(PodView pod, ClusterIndex cluster) => pod.Deleting && IsOfSet(pod)
-        && cluster.View.PodIndex.Named(pod.Namespace, OwnName(pod)).Any(next => AwaitedBy(next, cluster)?.Uid == pod.Uid);
+    static bool IsAwaited(PodView pod, ClusterIndex cluster) => pod.Deleting && IsOfSet(pod) && HasSuccessor(pod, cluster);
+
+    static bool HasSuccessor(PodView pod, ClusterIndex cluster) =>
+        cluster.View.PodIndex.Named(pod.Namespace, OwnName(pod)).Any(next => AwaitedBy(next, cluster)?.Uid == pod.Uid);
 
     /// <summary>Of an earlier template, or of an earlier set of the same name.</summary>
     static IEnumerable<PodView> PredecessorsOf(PodView pod, ClusterIndex cluster) =>

@@ -127,7 +127,7 @@ sealed class NodeGossip(GossipNode node) : IGossip
     static CopyState CopyOf(PodView pod) => new(
         pod.Id.Ordinal, pod.Name, pod.Standing is null ? null : pod.NodeName, pod.Ready, pod.HasEnded,
         pod.Standing is not { } standing ? pod.PendingBecause
-        : pod.Ready || standing.Status.HasEnded ? ""
+        : pod.Ready || standing.HasEnded ? ""
         : string.Join("; ",
         standing.Status.Containers.Where(container => container.Reason.Length > 0).Select(container =>
             $"{container.Reason}: {container.Message}".TrimEnd(':', ' '))))

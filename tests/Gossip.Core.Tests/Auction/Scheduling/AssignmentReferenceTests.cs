@@ -241,7 +241,7 @@ public class AssignmentReferenceTests
         var pods = Enumerable.Range(0, 1 + random.Below(10)).Select(key => new LotPod(new PodRun(first with { Key = key }, Epoch.First)));
         var offers = nodes.Where(_ => random.Chance(0.8)).Select(node => new LotOffer(
             node, LotBid.Of(Scoring.Score(template, node.Facts with { PodUse = use })) with { IsLastResort = random.Chance(0.15) }));
-        var slot = new Slot { Id = first, Workload = new ObjectName("Deployment", "default", "app"), Template = template };
+        var slot = new Slot(first, new ObjectName("Deployment", "default", "app"), template);
         return new LotBids(template, 0, [.. pods], [.. offers]) { Use = use, Siblings = random.Chance(0.6) ? new Siblings(slot) : null };
     }
 }

@@ -22,7 +22,7 @@ public class StableHashTests
     [Fact]
     public void The_place_of_a_singleton_is_frozen()
     {
-        var slot = new Slot { Id = new PodId(new Uid(1, 2), 3, 4), Workload = new("Deployment", "default", "leader"), Template = null! };
+        var slot = new Slot(new PodId(new Uid(1, 2), 3, 4), new("Deployment", "default", "leader"), null!);
         Assert.Equal("a737027a122b50f2", Lease.PlaceOf(slot).ToString("x16"));
     }
 

@@ -32,7 +32,6 @@ sealed class TestTables : ITables, IRowWriter
     public bool Covers(Uid uid) => covered.Contains(uid);
     public IEnumerable<Row> Rows(RowKind kind) => rows.Values.Where(row => row.Kind == kind).ToArray();
     public ulong Version => (ulong)History.Count;
-    public ulong VersionOf(Uid uid) => 0;
     public Stamp Tick(Now now) => new(++stamp);
 
     public Uid Create(RowKind kind, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null)

@@ -107,7 +107,7 @@ public sealed class PartialViewTests
         for (var i = 0; i < 50_000; i++)
         {
             var message = $"{i}";
-            log.Defer(() => log.Note(Deployment("x"), $"{worded++}", false, "Scheduled", message, default), isNew: true);
+            log.Defer(new Later(true, () => log.Note(Deployment("x"), $"{worded++}", false, "Scheduled", message, default)));
         }
         log.Note(Deployment("x"), "", false, "Later", "", default);
         var snapshot = log.Snapshot();
@@ -124,10 +124,15 @@ public sealed class PartialViewTests
     public void Repeated_events_that_nobody_reads_are_counted_and_push_nothing_out()
     {
         var log = new EventLog();
-        log.Defer(() => log.Note(Deployment("x"), "", false, "Scheduled", "", default), isNew: true);
-        for (var i = 0; i < 50_000; i++) log.Defer(() => log.Note(Deployment("x"), "", true, "BackOff", "", default), isNew: false);
+        log.Defer(new Later(true, () => log.Note(Deployment("x"), "", false, "Scheduled", "", default)));
+        for (var i = 0; i < 50_000; i++) log.Defer(new Later(false, () => log.Note(Deployment("x"), "", true, "BackOff", "", default)));
         Assert.Equal([("Scheduled", 1), ("BackOff", 50_000)], log.ToArray().Select(one => (one.Reason, one.Count)));
     }
 
     void AdmitUnstarted(Core.Tables.Slot slot) => cluster.Admit(slot, "n1", status: _ => Core.Tables.AdmissionStatus.Admitted);
+
+    sealed record Later(bool IsNew, Action Note) : IDeferredEvents
+    {
+        public void NoteIn(EventLog log) => Note();
+    }
 }

@@ -85,7 +85,7 @@ public sealed class RandomChangeTests
         Assert.True(Matters(With(run.Status with { Phase = PodPhase.Failed })));
         Assert.True(Matters(pod with { InitialLabels = Labels.Of(("app", "other")) }));
 
-        PodView With(AdmissionStatus status) => pod with { Admissions = [run with { Status = status }] };
+        PodView With(AdmissionStatus status) => pod with { Admissions = [run.With(status)] };
         bool Matters(PodView next) => PolicyPlanner.HavePodsChanged(view, view with { PodIndex = view.PodIndex.With([pod], [next]) });
     }
 

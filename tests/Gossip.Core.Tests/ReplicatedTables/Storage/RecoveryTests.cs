@@ -242,9 +242,8 @@ public sealed class RecoveryTests
     public void Versions_of_a_later_life_are_greater()
     {
         var peer = Alone();
-        var uid = peer.Create();
-        var version = peer.Rows.VersionOf(uid);
-        Assert.Equal(peer.Rows.Version, version);
+        peer.Create();
+        var version = peer.Rows.Version;
         peer.Restart(peer.Stored(isClean: true), bootAtLeast: 1);
         Assert.True(peer.Rows.Version > version);
     }

@@ -1,6 +1,8 @@
 using Gossip.Core;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Scenarios;
@@ -16,11 +18,7 @@ public sealed class BurstCostTests(ITestOutputHelper output)
     [Fact]
     public void The_pods_of_a_burst_share_their_syncs_and_no_row_needs_a_repair()
     {
-        var world = new World(Nodes, 1, NodeTimings.Lan, index => Manifests.Node(index, Pods / Nodes), () => "seed 1", WorldFaults.None);
-        var meter = new Meter(world);
-        world.Check([meter]);
-        foreach (var node in world.Nodes) node.Start();
-        world.RunFor(12.Seconds());
+        var (world, meter) = Joined();
         var syncsBefore = meter.Syncs;
         var repairedBefore = Repaired(world);
 
@@ -33,6 +31,33 @@ public sealed class BurstCostTests(ITestOutputHelper output)
         Assert.Equal(2 * Pods, meter.PlacementWrites);
         Assert.InRange(syncs, Nodes, 10 * Nodes);
         Assert.Equal(repairedBefore, Repaired(world));
+    }
+
+    [Fact]
+    public void Pods_that_are_deleted_together_share_their_syncs_and_leave_no_row()
+    {
+        var (world, meter) = Joined();
+        var web = Manifests.Deployment("web", Pods, 100);
+        world.Nodes[0].Ask(web, _ => { });
+        world.RunFor(20.Seconds());
+        var syncsBefore = meter.Syncs;
+
+        world.Nodes[0].Ask(new DeleteObject(web.Name, null), _ => { });
+        world.RunFor(60.Seconds());
+
+        output.WriteLine($"{meter.Syncs - syncsBefore} syncs");
+        Assert.All(world.Nodes, node => Assert.Empty(node.Machine!.Tables.Rows(RowKind.Admission)));
+        Assert.InRange(meter.Syncs - syncsBefore, Nodes, Pods / 4);
+    }
+
+    static (World World, Meter Meter) Joined()
+    {
+        var world = new World(Nodes, 1, NodeTimings.Lan, index => Manifests.Node(index, Pods / Nodes), () => "seed 1", WorldFaults.None);
+        var meter = new Meter(world);
+        world.Check([meter]);
+        foreach (var node in world.Nodes) node.Start();
+        world.RunFor(12.Seconds());
+        return (world, meter);
     }
 
     static long Repaired(World world) => world.Nodes.Sum(node => node.Machine!.Tables.Repaired);

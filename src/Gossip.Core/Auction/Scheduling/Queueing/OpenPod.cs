@@ -20,10 +20,13 @@ enum AuctionStage : byte
 /// <summary>The next run of a slot that no live node holds.</summary>
 sealed class OpenPod(PodRun run, Lot lot, Instant opened, QueuePosition position)
 {
+    readonly Stamp since = position.Since, created = position.Created;
+
     public PodRun Run => run;
     public Lot Lot => lot;
     public Instant Opened => opened;
-    public QueuePosition Position { get; set; } = position;
+    public int Priority { get; set; } = position.Priority;
+    public QueuePosition Position => new(Priority, since, created, run.Pod);
     public AuctionStage Stage { get; private set; }
 
     /// <summary>It joins no round before that.</summary>

@@ -14,7 +14,7 @@ namespace Gossip.Core.Scheduling;
 sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members, AuctionRing ring)
     : INodePart, ISlotObserver
 {
-    readonly Dictionary<PodId, OpenPod> pods = [];
+    readonly KeyedSet<PodId, OpenPod> pods = new(pod => pod.Run.Pod);
     readonly Dictionary<LotKey, Lot> lots = [];
 
     /// <summary>The nodes whose awards came to nothing.</summary>
@@ -43,7 +43,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     /// <summary>The same for all lots of a gang.</summary>
     public HashSet<Gang> ChangedGangs { get; } = [];
 
-    public OpenPod? Find(PodId pod) => pods.GetValueOrDefault(pod);
+    public OpenPod? Find(PodId pod) => pods.Find(pod);
 
     /// <summary>Null if that run was placed, is not wanted any more, or was followed by another.</summary>
     public OpenPod? Find(PodRun run) => Find(run.Pod) is { } pod && pod.Run == run ? pod : null;
@@ -82,7 +82,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         }
         else known.Lot.ProgressAt = turn.Monotonic;
         known.SeenSummaries = summaries;
-        known.Position = known.Position with { Priority = slots.PriorityOf(slot) };
+        known.Priority = slots.PriorityOf(slot);
         if (!isNew || !IsReviewedBeforeTakeover(known.Lot, slot, turn.Monotonic)) Touch(known.Lot, slot);
     }
 
@@ -90,7 +90,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     public void OnMember(in MemberChange change, Turn turn)
     {
         if (!Rules.OnMember(change)) return;
-        foreach (var pod in pods.Values.ToArray())
+        foreach (var pod in pods.ToArray())
             if (slots.Find(pod.Run.Pod) is { } slot && pod.Lot.Key != KeyOf(slot)) OnSlot(slot.Id, turn);
     }
 
@@ -179,7 +179,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         lot.Hasten(now + timings.RoundBackoffLeast / 2, now); // the new pod needs a reason too, and may have freed capacity
         lot.ProgressAt = now;
         lot.Pods.Add(pod);
-        pods.Add(slot.Id, pod);
+        pods.Put(pod);
         return pod;
     }
 
@@ -217,8 +217,8 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         if (pod.Stage != AuctionStage.Waiting) placed.ExpectNoMore(pod.Run.Pod);
         pod.Lot.Pods.Remove(pod);
         if (pod.Lot.Pods.Count == 0) Remove(pod.Lot);
-        pods.Remove(pod.Run.Pod);
-        if (pods.Count == 0 && pods.Capacity > Chunk.Size) pods.TrimExcess();
+        pods.Remove(pod);
+        pods.Shrink();
     }
 
     void Remove(Lot lot)

@@ -70,7 +70,7 @@ sealed class SiblingIndex(SlotTable slots, IMemberList members, OpenPods open)
         var pod = open.Find(slot.Id);
         if (pod is { Stage: not AuctionStage.Waiting }) return pod.Node;
         foreach (var placement in slot.Admissions)
-            if (slot.Counts(placement) && !placement.Status.HasEnded && members.Find(placement.Node) is { HasPods: true })
+            if (slot.Counts(placement) && !placement.HasEnded && members.Find(placement.Node) is { HasPods: true })
                 return placement.Node;
         return null;
     }

@@ -92,7 +92,7 @@ sealed class ReservationPlanner(SlotTable slots, IMemberList members, Hearsay he
         var mayEnd = false;
         foreach (var placement in slots.AdmissionsOf(node))
         {
-            if (placement.Status.HasEnded || slots.Find(placement.Run.Pod) is not { } other || !RunTimes.MayEnd(other.Template)) continue;
+            if (placement.HasEnded || slots.Find(placement.Run.Pod) is not { } other || !RunTimes.MayEnd(other.Template)) continue;
             free = free.GivenBack(other.Template.Requests);
             mayEnd = true;
         }

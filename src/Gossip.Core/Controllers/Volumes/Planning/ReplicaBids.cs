@@ -67,7 +67,7 @@ sealed class ReplicaBids(IMemberList members, SlotTable slots, PlacedPods placed
         var hasOwn = false;
         foreach (var admission in slots.AdmissionsOf(member.Id))
         {
-            if (admission.Status.HasEnded || slots.Find(admission.Run.Pod) is not { } pod) continue;
+            if (admission.HasEnded || slots.Find(admission.Run.Pod) is not { } pod) continue;
             if (group.IsUsedBy(pod))
             {
                 free = free.GivenBack(pod.Template.Requests);

@@ -39,9 +39,13 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     /// <summary>A new or changed spec takes effect within a second.</summary>
     public void OnRow(in RowChange change, Turn turn)
     {
-        if (change.Kind != RowKind.Object || slots.Objects.Find(change.Uid) is not { } held || !IsAutoscaler(held)) return;
+        if (change.Kind == RowKind.Object && slots.Objects.Find(change.Uid) is { } held && IsAutoscaler(held))
+            OnAutoscaler(held, change.Before, turn);
+    }
+
+    void OnAutoscaler(CatalogObject held, Row? before, Turn turn)
+    {
         watches.GetValueOrDefault(held.Uid)?.Terms = null;
-        var before = change.Before;
         if (watches.ContainsKey(held.Uid) && !held.Row.Cells.Any(cell => IsSpec(cell) && before?[cell.Field]?.Dot != cell.Dot)) return;
         Schedule(held.Uid, Soon, turn);
         watches[held.Uid].Sampler?.Reset();
@@ -151,7 +155,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     [
         .. target.Slots.Where(slot => slot.Ownership is not { IsReleased: true }).Concat(slots.Ownership.PodsAdoptedBy(target))
             .Where(slot => slot is { IsDesired: true, Forbidden: null })
-            .Select(slot => new ScaledPod(slot, PodJudge.First(slot, members))).Where(pod => pod.Placed is not { Status.HasEnded: true }),
+            .Select(slot => new ScaledPod(slot, PodJudge.First(slot, members))).Where(pod => pod.Placed is not { HasEnded: true }),
     ];
 
     /// <summary>The new number makes the earlier timer, and a measurement that is under way, stale.</summary>

@@ -79,7 +79,7 @@ sealed class MetricSampler
         }
         var values = reading.Values.ToLookup(value => value.Pod, value => (long?)value.Milli, StringComparer.Ordinal);
         var loads = pods.Select(pod => new PodLoad(
-            values[pod.Slot.NameOf(pod.Placed)].FirstOrDefault(), 0, IsStarting: pod.Placed is not { Status.Phase: PodPhase.Running }));
+            values[pod.Slot.NameOf(pod.Placed)].FirstOrDefault(), 0, IsStarting: pod.Placed is not { Phase: PodPhase.Running }));
         return new MetricResult(metric, ScalingMeasure.Of(metric, terms, current, [.. loads]), problem);
     }
 

@@ -70,7 +70,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     /// <summary>Without those that have finished.</summary>
     public IEnumerable<Slot> PodsOf(ObjectName claim) => AllPodsOf(claim)
         .Where(slot => slot is { IsDesired: true, Succeeded: false, IsLost: false } && objects.Find(slot.Id.Workload)?.End is null
-            && !slot.Admissions.Any(admission => slot.Counts(admission) && admission.Status.HasEnded));
+            && !slot.Admissions.Any(admission => slot.Counts(admission) && admission.HasEnded));
 
     /// <summary>Also those that have finished, or are being deleted.</summary>
     public IEnumerable<Slot> AllPodsOf(ObjectName claim) => claimants.Values.Where(slot => Mounts(slot, claim));

@@ -17,7 +17,7 @@ static class MountedVolumes
         where workload is { IsDeleting: false, Spec.Template.Volumes.IsEmpty: false } && isWanted(workload)
         let template = workload.Spec!.Template!
         from key in workload.Spec!.Keys
-        let pod = new Slot { Id = new PodId(workload.Uid, key, template.Hash), Workload = workload.Name, Template = template }
+        let pod = new Slot(new PodId(workload.Uid, key, template.Hash), workload.Name, template)
         from volume in template.Volumes.OfType<ClaimVolume>()
         select (Claim: ClaimBook.NameOf(volume, pod), Pod: pod)).ToLookup(use => use.Claim, use => use.Pod);
 }

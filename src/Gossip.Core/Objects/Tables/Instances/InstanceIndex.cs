@@ -9,7 +9,7 @@ namespace Gossip.Core.Tables.Instances;
 /// <param name="add">Puts a desired pod into the slot table.</param>
 /// <param name="end">Makes a pod undesired.</param>
 sealed class InstanceIndex(
-    Catalog catalog, SlotSet<PodId> slots, Action<CatalogObject, PodId, PodTemplate, Now, Instance> add, Action<Slot, Now> end)
+    Catalog catalog, KeyedSet<PodId, Slot> slots, Action<CatalogObject, PodId, PodTemplate, Now, Instance> add, Action<Slot, Now> end)
     : ITableObserver
 {
     readonly SortedDictionary<string, Dictionary<string, Instance>> sets = new(StringComparer.Ordinal);

@@ -81,7 +81,7 @@ static class JobPods
 
     /// <summary>Another live node has a run of the pod that has not ended, as after a partition.</summary>
     public static bool RunsElsewhere(Slot slot, NodeId node, IMemberList members) => slot.Admissions.Any(other =>
-        other.Node != node && slot.Counts(other) && !other.Status.HasEnded && members.Find(other.Node) is { IsLive: true });
+        other.Node != node && slot.Counts(other) && !other.HasEnded && members.Find(other.Node) is { IsLive: true });
 
     /// <summary>How far a Job is, by this node's tables and members.</summary>
     public static JobProgress ProgressOf(CatalogObject job, SlotTable slots, IMemberList members)
@@ -99,7 +99,7 @@ static class JobPods
                 else if (known.HasBegunRun) interruption = loss.Why;
             }
             else if (slots.Find(new PodId(job.Uid, index, job.Spec!.Template!.Hash)) is { IsDesired: true } slot
-                && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed } first
+                && PodJudge.First(slot, members) is { Phase: PodPhase.Failed } first
                 && !RunsElsewhere(slot, first.Node, members)) failed = first.Identity.NameIn(slot.Name);
         }
         return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken) { Interruption = interruption };

@@ -11,8 +11,8 @@ namespace Gossip.Core.Tables.Owners;
 /// Orphaned, released and adopted pods. A pod derives from one row for life, so a change of owner never restarts it: the row of a deleted
 /// workload stays, hidden, while it has released pods, and an adopter derives fewer pods of its own. Costs nothing while there are none.
 /// </summary>
-sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots, FactsBook facts, IMemberList members, PodOwners pods)
-    : ITableObserver
+sealed class OwnershipBook(
+    ITables tables, Catalog catalog, KeyedSet<PodId, Slot> slots, FactsBook facts, IMemberList members, PodOwners pods) : ITableObserver
 {
     /// <summary>Of a slot: its generation is the first epoch after a released pod was deleted.</summary>
     public const string RemovedField = "removed";
@@ -100,7 +100,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
 
     /// <summary>It counts as a replica.</summary>
     public static bool IsActive(Slot slot) =>
-        slot is { IsDesired: true, Succeeded: false } && !slot.Admissions.Any(run => slot.Counts(run) && run.Status.HasEnded);
+        slot is { IsDesired: true, Succeeded: false } && !slot.Admissions.Any(run => slot.Counts(run) && run.HasEnded);
 
     /// <summary>The workloads that may have adopted pods of a row.</summary>
     public IEnumerable<CatalogObject> AdoptersFrom(Uid source) =>

@@ -115,8 +115,8 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
     int RunsOf(Slot slot, Admission? placed)
     {
         var terminating = slot.Admissions
-            .Count(run => !slot.Counts(run) && !run.Status.HasEnded && members.Find(run.Node) is { HasPods: true });
-        var keepsShare = slot.IsDesired && placed is { Status.HasEnded: false };
+            .Count(run => !slot.Counts(run) && !run.HasEnded && members.Find(run.Node) is { HasPods: true });
+        var keepsShare = slot.IsDesired && placed is { HasEnded: false };
         return terminating + Math.Max(slots.Runs.Active(slot).Count(), keepsShare ? 1 : 0);
     }
 

@@ -18,7 +18,7 @@ static class OrderedScaleDown
     {
         if (workload.IsDeleting || workload.NameConflict || workload.IsAsleep || !HasSurplus(workload)) return null;
         var spec = workload.Spec!;
-        var ready = workload.Slots.Count(slot => !IsSurplus(slot, spec) && PodJudge.First(slot, members) is { Status.Ready: true });
+        var ready = workload.Slots.Count(slot => !IsSurplus(slot, spec) && PodJudge.First(slot, members) is { IsReady: true });
         var isBlocked = ready < spec.Keys.Count;
         var firstUnready = workload.Slots.FirstOrDefault(slot => slot.IsDesired && IsUnready(slot, members));
         HashSet<PodId> waiting = [];
@@ -27,13 +27,13 @@ static class OrderedScaleDown
             // An unready pod goes only if no lower one is unready too.
             isBlocked |= slot != firstUnready && IsUnready(slot, members);
             if (isBlocked && PodJudge.First(slot, members) is not null) waiting.Add(slot.Id);
-            isBlocked |= slot.Admissions.Any(run => !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true });
+            isBlocked |= slot.Admissions.Any(run => !run.HasEnded && members.Find(run.Node) is { IsLive: true });
         }
         return waiting;
     }
 
     static bool IsUnready(Slot slot, IMemberList members) =>
-        PodJudge.First(slot, members) is { Status: { Ready: false, Phase: PodPhase.Running } };
+        PodJudge.First(slot, members) is { IsReady: false, Phase: PodPhase.Running };
 
     static bool IsSurplus(Slot slot, WorkloadSpec spec) =>
         slot.Ownership is not { IsReleased: true } && spec.Keys.BinarySearch(slot.Id.Key) < 0;

@@ -95,7 +95,7 @@ static class Revisions
         .Where(revision => !HasPods(workload, revision.Template.Hash));
 
     static bool HasPods(CatalogObject workload, ulong template) =>
-        workload.Slots.Any(slot => slot.Id.Template == template && (slot.IsDesired || slot.Admissions.Any(one => !one.Status.HasEnded)))
+        workload.Slots.Any(slot => slot.Id.Template == template && (slot.IsDesired || slot.Admissions.Any(one => !one.HasEnded)))
         || (workload.IsAsleep && workload.Sleep.Placements.All.Any(kept => kept.Template == template));
 
     public static Revision? Find(ImmutableArray<Revision> revisions, ulong template)

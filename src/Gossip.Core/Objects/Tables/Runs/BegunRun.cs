@@ -51,12 +51,12 @@ sealed record BegunRun(Uid Row, Uid Placement, AdmissionBirth Birth)
     public Admission ShownIn(Slot slot)
     {
         var placement = PlacementIn(slot) ?? new Admission(Placement, Birth with { Says = "" }, AdmissionStatus.Admitted);
-        if (placement.Status.HasEnded || CauseIn(slot) is not { } cause) return placement;
+        if (placement.HasEnded || CauseIn(slot) is not { } cause) return placement;
         var (reason, message) = SplitCause(cause);
         var last = placement.Status.Containers.IsEmpty ? Started(placement, slot.Template) : placement.Status;
         ImmutableArray<ContainerState> containers = [.. last.Containers.Select(Ended)];
         var status = last with { Phase = PodPhase.Failed, Ready = false, Draining = false, Containers = containers };
-        return placement with { Status = status with { Reason = reason, Message = message } };
+        return placement.With(status with { Reason = reason, Message = message });
     }
 
     /// <summary>Stands in for the status that went with the placement.</summary>

@@ -51,7 +51,7 @@ sealed class RunLocks(SlotTable slots, IMemberList members, NodeTimings timings)
             : [];
 
     /// <summary>A node says that it leaves before it stops its pods, and withdraws each placement when that has ended.</summary>
-    public bool MayBeStopping(Admission placement, Member left, Instant now) => !placement.Status.HasEnded
+    public bool MayBeStopping(Admission placement, Member left, Instant now) => !placement.HasEnded
         && now < left.Since + timings.Comeback + (slots.Find(placement.Run.Pod)?.Template.TerminationGrace ?? timings.AwayGrace);
 
     public bool HasReplicatedVolume(Slot slot) =>
@@ -59,7 +59,7 @@ sealed class RunLocks(SlotTable slots, IMemberList members, NodeTimings timings)
 
     /// <summary>A pod that has failed can still be in its grace period.</summary>
     static bool HasEnded(Admission placement) =>
-        placement.Status.HasEnded && placement.Status.Containers.All(container => container.Stage != ContainerStage.Running);
+        placement.HasEnded && placement.Status.Containers.All(container => container.Stage != ContainerStage.Running);
 
     bool IsNodeGone(Admission placement, Instant now) => members.IsDeleted(placement.Node)
         ? members.Find(placement.Node) is not { IsLive: true }

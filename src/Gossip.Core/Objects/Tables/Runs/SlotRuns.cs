@@ -24,12 +24,12 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
     public Admission? Remaining(Slot slot) => slot.Admissions.FirstOrDefault(run => members.Find(run.Node) is { HasPods: true });
 
     /// <summary>The runs that nobody has ended, on live nodes. That of a node whose process is away counts until it is replaced.</summary>
-    public IEnumerable<Admission> Active(Slot slot) => slot.Admissions.Where(run => slot.Counts(run) && !run.Status.HasEnded
+    public IEnumerable<Admission> Active(Slot slot) => slot.Admissions.Where(run => slot.Counts(run) && !run.HasEnded
         && members.Find(run.Node) is { HasPods: true } node && (node.IsLive || HasNoRival(slot, run)));
 
     /// <summary>It is active, and no other run of the slot is left. That of a dead node stays in the tables for a long time.</summary>
     public bool IsOnly(Slot slot, Admission run) =>
-        slot.Counts(run) && !run.Status.HasEnded && slot.Admissions.Any(one => one.Uid == run.Uid)
+        slot.Counts(run) && !run.HasEnded && slot.Admissions.Any(one => one.Uid == run.Uid)
         && slot.Admissions.All(other => other.Uid == run.Uid || members.Find(other.Node) is not { IsLive: true });
 
     public ImmutableArray<OtherRun> Beside(Slot slot, Admission? standing)
@@ -40,7 +40,7 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
         List<OtherRun> others = [];
         foreach (var run in slot.Admissions)
         {
-            if (run.Uid == standing?.Uid || run.Status.HasEnded || members.Find(run.Node) is not { IsLive: true } node) continue;
+            if (run.Uid == standing?.Uid || run.HasEnded || members.Find(run.Node) is not { IsLive: true } node) continue;
             var identity = run.Identity;
             var name = identity.NameIn(slot.Name);
 
@@ -87,6 +87,6 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
         if (!slot.IsDesired || !slot.Counts(run) || standing is null) return true;
         if (run.IsReplacing(standing)) return false;
         if (run.Run.Epoch < standing.Run.Epoch && slots.Holders.IsUnconfirmed(run)) return true;
-        return standing.Precedes(run) && standing.Status.Ready && !slots.Holders.IsDoubtful(standing);
+        return standing.Precedes(run) && standing.IsReady && !slots.Holders.IsDoubtful(standing);
     }
 }

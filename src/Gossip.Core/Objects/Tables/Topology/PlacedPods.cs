@@ -14,7 +14,7 @@ namespace Gossip.Core.Tables.Topology;
 sealed class PlacedPods : ITableObserver
 {
     readonly NodeId self;
-    readonly SlotSet<PodId> slots;
+    readonly KeyedSet<PodId, Slot> slots;
     readonly Dictionary<NodeId, PlacedNode> nodes = [];
     readonly Dictionary<PodTemplate, TemplateSlots> templates = new(ReferenceEqualityComparer.Instance);
     readonly LabelIndex<TemplateSlots> byLabel = new();
@@ -25,7 +25,7 @@ sealed class PlacedPods : ITableObserver
     readonly List<Place> scratch = [];
     bool isRelabelling; // where pods are is no news then, and labels that change evict nobody
 
-    internal PlacedPods(NodeId self, SlotSet<PodId> slots, Func<string, Labels?>? labelsOfNamespace = null)
+    internal PlacedPods(NodeId self, KeyedSet<PodId, Slot> slots, Func<string, Labels?>? labelsOfNamespace = null)
     {
         this.self = self;
         this.slots = slots;
@@ -73,13 +73,13 @@ sealed class PlacedPods : ITableObserver
     void Attach(Slot slot)
     {
         if (!templates.TryGetValue(slot.Template, out var group)) group = Add(slot.Template, slot.Workload.Namespace);
-        if (group.Slots.Add(slot) && group.Rules is not null) Join(slot, group.Rules);
+        if (group.Add(slot) && group.Rules is not null) Join(slot, group.Rules);
     }
 
     /// <summary>A slot went, or another takes its place.</summary>
     void Detach(Slot slot)
     {
-        if (!templates.TryGetValue(slot.Template, out var group) || !group.Slots.Remove(slot)) return;
+        if (!templates.TryGetValue(slot.Template, out var group) || !group.Remove(slot)) return;
         if (slot.Rules is not null) Move(slot, []);
         slot.Rules = null;
         if (group.Slots.Count > 0) return;
@@ -174,9 +174,9 @@ sealed class PlacedPods : ITableObserver
     {
         scratch.Clear();
         foreach (var admission in slot.Admissions)
-            if (admission.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))
+            if (admission.Phase is not (PodPhase.Succeeded or PodPhase.Failed))
                 Put(admission.Node,
-                    !slot.IsDesired || admission.Status.Draining || admission.Run.Epoch < slot.LeastEpoch
+                    !slot.IsDesired || admission.IsDraining || admission.Run.Epoch < slot.LeastEpoch
                         || slot.FailedEpochs.Contains(admission.Run.Epoch));
         // and not where this node's own bid for it is yet to be let go
         if (expected.Count > 0 && expected.TryGetValue(slot.Id, out var node)) Put(node, false);
@@ -256,7 +256,7 @@ sealed class PlacedPods : ITableObserver
         }
     }
 
-    void Introduce(Tally tally, PlacementRules known, HashSet<Slot> itsSlots)
+    void Introduce(Tally tally, PlacementRules known, List<Slot> itsSlots)
     {
         known.Meet(tally);
         if (!known.CountedIn.Contains(tally)) return;
@@ -278,9 +278,31 @@ sealed class PlacedPods : ITableObserver
     {
         public PodTemplate Template => template;
         public string Namespace => @namespace;
-        public HashSet<Slot> Slots { get; } = [];
+        public List<Slot> Slots { get; } = [];
 
         /// <summary>Null while it has none, and no other's speak of it.</summary>
         public PlacementRules? Rules { get; set; }
+
+        /// <returns>Whether it is new here.</returns>
+        public bool Add(Slot slot)
+        {
+            if (Has(slot)) return false;
+            slot.IndexInTemplate = Slots.Count;
+            Slots.Add(slot);
+            return true;
+        }
+
+        /// <returns>Whether it was here.</returns>
+        public bool Remove(Slot slot)
+        {
+            if (!Has(slot)) return false;
+            var last = Slots[^1];
+            last.IndexInTemplate = slot.IndexInTemplate;
+            Slots[slot.IndexInTemplate] = last;
+            Slots.RemoveAt(Slots.Count - 1);
+            return true;
+        }
+
+        bool Has(Slot slot) => slot.IndexInTemplate < Slots.Count && Slots[slot.IndexInTemplate] == slot;
     }
 }
