@@ -137,6 +137,8 @@ sealed class Auctioneer : INodePart, IMemberObserver
             queue.OnCapacity(after.Id, Hearsay.Grew(before.Capacity, after.Capacity), turn);
     }
 
+    public void OnBurstEnded() => queue.DropEmptyLots();
+
     public void OnSettled(Turn turn)
     {
         if (changed.Count == 0 && queue.IsIdle) return;

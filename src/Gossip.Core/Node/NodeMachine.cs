@@ -51,6 +51,7 @@ sealed class NodeMachine
     readonly ISlotObserver[] slotObservers;
     readonly IReportObserver[] reportObservers;
     readonly List<PodId> dirty = [];
+    readonly BurstDetector bursts = new();
     readonly INodeTrace? trace;
     bool believesTables;
 
@@ -341,6 +342,7 @@ sealed class NodeMachine
             Slots.DirtyConfig.Clear();
         }
         parts.Settle(turn);
+        if (bursts.HasEnded(Tables.Table.Version, turn.Monotonic)) parts.BurstEnded();
         if (!believesTables && (Tables.HasSynced || Keeper.HasSynced))
         {
             believesTables = true;

@@ -174,6 +174,15 @@ sealed class Replica
         }
     }
 
+    public void Shrink()
+    {
+        changed.Clear();
+        changed.TrimExcess();
+        Changes.TrimExcess();
+        Journal.Shrink();
+        Table.Shrink();
+    }
+
     public void Quarantine(int rows) => Quarantined += rows;
 
     public void WriteSnapshot(IBufferWriter<byte> into, PendingWrites pending) =>

@@ -263,6 +263,14 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
         pusher.Flush(turn);
     }
 
+    public void OnBurstEnded()
+    {
+        pusher.Shrink();
+        pushed.TrimExcess();
+        outbox.Shrink();
+        replica.Shrink();
+    }
+
     public void OnStop(Turn turn)
     {
         isStopping = true;

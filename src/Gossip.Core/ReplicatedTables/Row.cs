@@ -47,7 +47,7 @@ readonly record struct Cell(string Field, Dot Dot, uint Generation, Stamp Stamp,
 /// </summary>
 sealed record Row
 {
-    readonly byte[] bytes = [];
+    readonly byte[] bytes;
 
     /// <param name="cells">In ordinal order of field, each field once. <see cref="Fields.Birth"/> is always there.</param>
     public Row(Uid uid, RowKind kind, ImmutableArray<Cell> cells) : this(uid, kind, cells.AsSpan()) { }
@@ -57,12 +57,11 @@ sealed record Row
     public Row(Uid uid, RowKind kind, ReadOnlySpan<Cell> cells)
     {
         Uid = uid;
-        Kind = kind;
-        bytes = CellReader.Pack(uid.Birth.Writer, cells);
+        bytes = CellReader.Pack(kind, uid.Birth, cells);
     }
 
-    public Uid Uid { get; init; }
-    public RowKind Kind { get; }
+    public Uid Uid { get; }
+    public RowKind Kind => (RowKind)bytes[0];
 
     /// <summary>Read anew at each call: whoever looks at one or goes over them does better without.</summary>
     public ImmutableArray<Cell> Cells
@@ -73,7 +72,7 @@ sealed record Row
             foreach (var cell in this) cells.Add(cell);
             return cells.MoveToImmutable();
         }
-        init => bytes = CellReader.Pack(Uid.Birth.Writer, value.AsSpan());
+        init => bytes = CellReader.Pack(Kind, Uid.Birth, value.AsSpan());
     }
 
     public int Count
@@ -106,7 +105,7 @@ sealed record Row
         return mark;
     }
 
-    public CellReader GetEnumerator() => new(bytes, Uid.Birth.Writer);
+    public CellReader GetEnumerator() => new(bytes, Uid.Birth);
 }
 
 /// <summary>The names of cells that the core itself reads.</summary>

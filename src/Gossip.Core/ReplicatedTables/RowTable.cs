@@ -99,6 +99,11 @@ sealed class RowTable
         return true;
     }
 
+    public void Shrink()
+    {
+        foreach (var shard in shards) shard.TrimExcess();
+    }
+
     Row Put(Row row, Row? before)
     {
         var mark = row.Mark();

@@ -27,5 +27,5 @@ internal static class Rollouts
     static string Tell(CatalogObject held, PodTemplate wish) =>
         string.Join(", ", held.Slots.Where(slot => slot.IsDesired)
             .Select(slot => $"{slot.Name}{(slot.Id.Template == wish.Hash ? "" : " (old)")}"
-                + $" {slot.Admissions.Count(admission => admission.IsReady)}/{slot.Admissions.Length} ready"));
+                + $" {slot.Admissions.Count(admission => admission.IsReady)}/{slot.Admissions.Count} ready"));
 }

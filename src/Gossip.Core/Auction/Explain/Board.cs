@@ -126,7 +126,7 @@ sealed class Board
             if (admission.Run == victim.Run && admission.Node == node.Member.Id)
             {
                 node.Release(slot, admission);
-                slot.Admissions = slot.Admissions.Remove(admission);
+                slot.Admissions = slot.Admissions.Remove(admission.Uid);
                 break;
             }
         placed.OnFacts(slot);

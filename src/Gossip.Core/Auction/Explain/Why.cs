@@ -122,7 +122,7 @@ static class Why
     /// <summary>The move that the loss of a node has forced. Null once that node is back, and has removed its placement.</summary>
     public static WhyMove? LossOf(PodView pod, ClusterView view)
     {
-        if (pod is not { Deleting: false, Standing: { } standing, Admissions.Length: > 1 }) return null;
+        if (pod is not { Deleting: false, Standing: { } standing, Admissions.Count: > 1 }) return null;
         var previous = pod.Admissions.FirstOrDefault(one => one.Run.Epoch.Value + 1 == standing.Run.Epoch.Value);
         if (previous is null || previous.Node == standing.Node) return null;
         var from = NameIn(view, previous.Node);

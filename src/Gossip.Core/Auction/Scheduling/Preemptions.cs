@@ -101,7 +101,7 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room, Sleep
     bool CanEnd(Claim claim) =>
         room.Capacity.LostRuntimes is not { Length: > 0 } lost || !Capacity.IsAmong(lost, claim.Template.RuntimeClass);
 
-    Admission? OwnAdmission(ImmutableArray<Admission> admissions, PodRun run)
+    Admission? OwnAdmission(AdmissionList admissions, PodRun run)
     {
         foreach (var admission in admissions)
             if (admission.Node == config.Card.Id && admission.Run == run) return admission;

@@ -19,11 +19,11 @@ sealed class SurgeLimits(SlotTable slots, QuotaBook quotas, IMemberList members)
 
     readonly HashSet<PodId> doubled = []; // only counted
 
-    public void Start(Turn turn) => doubled.UnionWith(slots.Slots.Where(slot => slot.Admissions.Length > 1).Select(slot => slot.Id));
+    public void Start(Turn turn) => doubled.UnionWith(slots.Slots.Where(slot => slot.Admissions.Count > 1).Select(slot => slot.Id));
 
     public void OnSlot(PodId pod, Turn turn)
     {
-        if (slots.Find(pod) is { Admissions.Length: > 1 }) doubled.Add(pod);
+        if (slots.Find(pod) is { Admissions.Count: > 1 }) doubled.Add(pod);
         else if (doubled.Count > 0) doubled.Remove(pod);
     }
 

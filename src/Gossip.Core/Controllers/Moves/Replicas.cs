@@ -64,7 +64,7 @@ sealed class Replicas
     public NodeId GiverAt(long turn) => givers.OrderBy(node => node.Value).ElementAtOrDefault((int)(turn % Math.Max(1, givers.Count)));
 
     public static Admission? ReplacementOf(Slot slot, Admission placement) =>
-        slot.Admissions.Length == 1 ? null : slot.Admissions.FirstOrDefault(other => other.IsReplacing(placement) && slot.Counts(other));
+        slot.Admissions.Count == 1 ? null : slot.Admissions.FirstOrDefault(other => other.IsReplacing(placement) && slot.Counts(other));
 
     public int On(NodeId node) => byNode.GetValueOrDefault(node);
 

@@ -52,6 +52,8 @@ sealed class KeyedSet<TKey, T> : IReadOnlyCollection<T>
     /// <inheritdoc cref="Buffers.Shrink{T}(HashSet{T})"/>
     public void Shrink() => items.Shrink();
 
+    public void TrimExcess() => items.TrimExcess();
+
     public HashSet<T>.Enumerator GetEnumerator() => items.GetEnumerator();
 
     IEnumerator<T> IEnumerable<T>.GetEnumerator() => GetEnumerator();

@@ -38,6 +38,9 @@ interface INodePart
     /// <summary>Every change of this turn has reached its observers.</summary>
     void OnSettled(Turn turn) { }
 
+    /// <summary>A burst of changes is over, so the spare room that it left in collections can go. It changes no behaviour.</summary>
+    void OnBurstEnded() { }
+
     /// <summary>From now on the tables are believed: a session with a peer is over, or there are no peers. Once in a node's life.</summary>
     void OnSynced(Turn turn) { }
 

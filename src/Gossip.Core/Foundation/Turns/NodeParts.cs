@@ -67,6 +67,11 @@ sealed class NodeParts
         foreach (var hook in settled) hook(turn);
     }
 
+    public void BurstEnded()
+    {
+        foreach (var part in parts) part.OnBurstEnded();
+    }
+
     public void Synced(Turn turn)
     {
         foreach (var part in parts) part.OnSynced(turn);

@@ -74,6 +74,8 @@ sealed class Outbox(NodeId self)
         return loopedBefore.WrittenMemory;
     }
 
+    public void Shrink() => frame.Reset();
+
     /// <summary>Sends a message as a frame over the stream, at once.</summary>
     public void SendFrame<TMessage>(NodeAddress to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
     {

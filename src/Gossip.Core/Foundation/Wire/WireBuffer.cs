@@ -19,6 +19,13 @@ sealed class WireBuffer(int capacity = 4096) : IBufferWriter<byte>
         if (Length == 0 && bytes.Length > initialCapacity) bytes = new byte[initialCapacity];
     }
 
+    /// <summary>Empties it, and frees what it has grown by.</summary>
+    public void Reset()
+    {
+        Clear();
+        Shrink();
+    }
+
     /// <summary>The bytes at an offset already written, to fill in a length or a count afterwards.</summary>
     public Span<byte> At(int offset, int length) => bytes.AsSpan(offset, length);
 

@@ -12,49 +12,35 @@ namespace Gossip.Core.Tables;
 /// </summary>
 sealed class Admission
 {
-    readonly PodId pod;
-    readonly Epoch epoch;
-    readonly uint tag;
-    readonly BirthFlags flags;
+    readonly AdmissionShape shape;
+    readonly SlotKey key;
+    readonly uint epoch, tag;
     readonly StatusSummary summary;
 
     /// <summary>Null until somebody needs more than the summary.</summary>
     AdmissionStatus? status;
 
-    [Flags]
-    enum BirthFlags : byte
-    {
-        None = 0,
-        HasDevices = 1,
-        IsMove = 2,
-        KeepsNewest = 4,
-    }
-
     /// <summary>One that no table has.</summary>
-    public Admission(Uid uid, AdmissionBirth birth, AdmissionStatus status) : this(RowOf(uid, birth), birth, StatusSummary.Of(status)) =>
-        this.status = status;
+    public Admission(Uid uid, AdmissionBirth birth, AdmissionStatus status)
+        : this(RowOf(uid, birth), birth, StatusSummary.Of(status), neighbour: null) => this.status = status;
 
-    internal Admission(Row row, AdmissionBirth birth, StatusSummary summary)
+    Admission(Row row, AdmissionBirth birth, StatusSummary summary, Admission? neighbour)
     {
         Row = row;
-        Node = birth.Node;
-        Priority = birth.Priority;
-        (pod, epoch) = birth.Run;
+        shape = AdmissionShape.Of(birth, neighbour?.shape);
+        key = birth.Run.Pod.Key;
+        epoch = birth.Run.Epoch.Value;
         tag = birth.Tag;
-        flags = (birth.Devices is null ? BirthFlags.None : BirthFlags.HasDevices) | (birth.IsMove ? BirthFlags.IsMove : BirthFlags.None)
-            | (birth.KeepsNewest ? BirthFlags.KeepsNewest : BirthFlags.None);
         this.summary = summary;
     }
 
     Admission(Admission before, Row row, StatusSummary summary)
     {
         Row = row;
-        Node = before.Node;
-        Priority = before.Priority;
-        pod = before.pod;
+        shape = before.shape;
+        key = before.key;
         epoch = before.epoch;
         tag = before.tag;
-        flags = before.flags;
         this.summary = summary;
     }
 
@@ -66,22 +52,22 @@ sealed class Admission
     public Uid Uid => Row.Uid;
 
     /// <summary>The node that admitted it.</summary>
-    public NodeId Node { get; }
+    public NodeId Node => shape.Node;
 
     /// <summary>The pod and the epoch of its run.</summary>
-    public PodRun Run => new(pod, epoch);
+    public PodRun Run => new(new PodId(shape.Workload, key, shape.Template), new Epoch(epoch));
 
     /// <summary>When it was admitted.</summary>
     public Stamp AdmittedAt => AdmissionCodec.ReadAdmittedAt(BirthCell);
 
     /// <summary>The pod's priority at its admission.</summary>
-    public int Priority { get; }
+    public int Priority => shape.Priority;
 
     /// <summary>Whether the newest of two admissions stays, in place of the oldest.</summary>
-    public bool KeepsNewest => flags.HasFlag(BirthFlags.KeepsNewest);
+    public bool KeepsNewest => shape.KeepsNewest;
 
     /// <inheritdoc cref="AdmissionBirth.IsMove"/>
-    internal bool IsMove => flags.HasFlag(BirthFlags.IsMove);
+    internal bool IsMove => shape.IsMove;
 
     internal RunIdentity Identity => new(Run, tag);
 
@@ -107,7 +93,7 @@ sealed class Admission
     public AdmissionBirth Birth => AdmissionCodec.ReadBirth(BirthCell);
 
     /// <summary>The devices it holds; null when it asked for none.</summary>
-    public DeviceGrant? Devices => flags.HasFlag(BirthFlags.HasDevices) ? Birth.Devices : null;
+    public DeviceGrant? Devices => shape.HasDevices ? Birth.Devices : null;
 
     /// <summary>The key of its <see cref="RunLocks">run lock</see>; null for none.</summary>
     internal ulong? RunLock =>
@@ -122,13 +108,14 @@ sealed class Admission
 
     /// <summary>Null for a row that cannot be read, which stays in the table and does nothing.</summary>
     /// <param name="before">The same row as it was: its birth never changes.</param>
-    public static Admission? Read(Row row, Admission? before = null)
+    /// <param name="neighbour">Another admission, with which it may share memory.</param>
+    public static Admission? Read(Row row, Admission? before = null, Admission? neighbour = null)
     {
         try
         {
             var summary = AdmissionCodec.ReadSummary(StatusCell(row));
             return before is null
-                ? new Admission(row, AdmissionCodec.ReadBirth(row[Fields.Birth]!.Value.Value), summary)
+                ? new Admission(row, AdmissionCodec.ReadBirth(row[Fields.Birth]!.Value.Value), summary, neighbour)
                 : new Admission(before, row, summary);
         }
         catch (Exception malformed) when (Codec.IsMalformed(malformed))

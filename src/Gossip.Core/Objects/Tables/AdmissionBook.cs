@@ -9,6 +9,7 @@ sealed class AdmissionBook(SharedRows? shared)
 {
     readonly Dictionary<NodeId, List<Admission>> byNode = []; // in order of uid
     readonly SortedDictionary<int, int> priorities = []; // how many have each
+    Admission? lastRead;
 
     /// <summary>The least of any admission there is; null when there is none.</summary>
     public int? LeastPriority
@@ -37,8 +38,8 @@ sealed class AdmissionBook(SharedRows? shared)
     /// <returns>Null for a row that is no admission.</returns>
     public Admission? Read(Row row, Admission? held)
     {
-        if (shared is null) return Admission.Read(row, held);
-        if (!shared.TryRecall<Admission>(row, out var read)) shared.Remember(row, read = Admission.Read(row, held));
+        if (shared is null) return lastRead = Admission.Read(row, held, lastRead);
+        if (!shared.TryRecall<Admission>(row, out var read)) shared.Remember(row, read = lastRead = Admission.Read(row, held, lastRead));
         return read;
     }
 

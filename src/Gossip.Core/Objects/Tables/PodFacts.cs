@@ -26,7 +26,7 @@ sealed class PodFacts
     public Uid? FactsRow => slotRows.IsEmpty ? null : slotRows[0].Uid;
 
     /// <summary>First in order first.</summary>
-    public ImmutableArray<Admission> Admissions { get; private set; } = [];
+    public AdmissionList Admissions { get; private set; } = [];
 
     /// <summary>The node of the latest run that was seen here, also once its admission is gone; none before.</summary>
     public NodeId LastNode { get; private set; }
@@ -44,7 +44,7 @@ sealed class PodFacts
     {
         Take(admission.Uid);
         var at = 0;
-        while (at < Admissions.Length && Admissions[at].Precedes(admission)) at++;
+        while (at < Admissions.Count && Admissions[at].Precedes(admission)) at++;
         Admissions = Admissions.Insert(at, admission);
         if (admission.Run.Epoch >= greatestSeen) LastNode = admission.Node;
         Saw(admission.Run.Epoch);
@@ -52,15 +52,7 @@ sealed class PodFacts
 
     public void Saw(Epoch epoch) => greatestSeen = Epoch.Max(greatestSeen, epoch);
 
-    public void Take(Uid admission)
-    {
-        for (var at = 0; at < Admissions.Length; at++)
-        {
-            if (Admissions[at].Uid != admission) continue;
-            Admissions = Admissions.RemoveAt(at);
-            return;
-        }
-    }
+    public void Take(Uid admission) => Admissions = Admissions.Remove(admission);
 
     public void PutSlot(Row row) => slotRows = With(slotRows, row);
     public void TakeSlot(Uid row) => slotRows = slotRows.RemoveAll(held => held.Uid == row);

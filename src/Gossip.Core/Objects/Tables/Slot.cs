@@ -21,6 +21,7 @@ sealed class Slot(SlotShape shape, SlotKey key)
 {
     SlotDetails details = SlotDetails.None;
     Instant openedAt;
+    uint greatestEpoch; // a number packs with the other small fields, and a struct would not
     bool isOpen;
 
     /// <summary>One that no table has.</summary>
@@ -162,7 +163,7 @@ sealed class Slot(SlotShape shape, SlotKey key)
     internal ImmutableArray<BegunRun> Begun { get => details.Begun; set => DetailsUnless(value.IsEmpty)?.Begun = value; }
 
     /// <summary>Every admission the tables hold for it, first in order first (<see cref="Admission.Precedes"/>).</summary>
-    public ImmutableArray<Admission> Admissions { get; internal set; } = [];
+    public AdmissionList Admissions { get; internal set; } = [];
 
     /// <summary>The latest round that any auctioneer published: of a row that can be read.</summary>
     public RoundSummary? Summary
@@ -205,7 +206,7 @@ sealed class Slot(SlotShape shape, SlotKey key)
     /// The greatest epoch of any admission ever seen for it, here, by who called the round that was told last, or by who refused an older
     /// one.
     /// </summary>
-    public Epoch GreatestEpoch { get; internal set; }
+    public Epoch GreatestEpoch { get => new(greatestEpoch); internal set => greatestEpoch = value.Value; }
 
     /// <summary>The epoch of its next admission: 1 + the greatest ever seen, and at least the least epoch.</summary>
     public Epoch NextEpoch => Epoch.Max(GreatestEpoch.Next, LeastEpoch);

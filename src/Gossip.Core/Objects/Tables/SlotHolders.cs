@@ -28,7 +28,7 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
         foreach (var admission in slot.Admissions)
         {
             if (!IsActive(slot, admission, now)) continue;
-            if (slot.Admissions.Length == 1) return admission;
+            if (slot.Admissions.Count == 1) return admission;
             if (IsSilent(admission.Node)) return Serving(slot) ?? admission;
             return IsUnconfirmed(admission) ? Successor(slot, admission, now) ?? admission : admission;
         }

@@ -22,7 +22,7 @@ sealed class SlotNames(KeyedSet<PodId, Slot> slots)
         Put(slot);
     }
 
-    public void Shrink() => index?.Shrink();
+    public void TrimExcess() => index?.TrimExcess();
 
     KeyedSet<PodName, Slot> Build()
     {

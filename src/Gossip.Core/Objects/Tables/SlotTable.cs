@@ -134,12 +134,12 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public void OnRow(in RowChange change, Turn turn) => Apply(change, turn.Now);
 
     public void OnMember(in MemberChange change, Turn turn) => Apply(change, turn.Now);
+    public void OnSettled(Turn turn) => watched.Shrink();
 
-    public void OnSettled(Turn turn)
+    public void OnBurstEnded()
     {
-        slots.Shrink();
-        names.Shrink();
-        watched.Shrink();
+        slots.TrimExcess();
+        names.TrimExcess();
     }
 
     public void Apply(in RowChange change, Now now)

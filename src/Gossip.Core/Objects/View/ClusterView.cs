@@ -262,7 +262,7 @@ sealed record RolloutView(ulong Target, bool IsWhole, ulong Failed, string Failu
 sealed record PodView(
     PodId Id, string Name, string Namespace, string Uid, ObjectName Owner, Uid OwnerUid, PodTemplate Template,
     WallTime CreatedAt, ulong Version, bool Deleting, Admission? Standing, string NodeName,
-    PodPhase Phase, string PendingBecause, RoundSummary? Summary, ImmutableArray<Admission> Admissions)
+    PodPhase Phase, string PendingBecause, RoundSummary? Summary, AdmissionList Admissions)
 {
     /// <summary>The name without the suffix of its run. It stays when the pod is replaced.</summary>
     internal string SlotName { get => field ?? Name; init; }

@@ -64,6 +64,16 @@ sealed class EventLog
         }
     }
 
+    /// <summary>Drops the deferred changes that later ones have pushed out.</summary>
+    public void Shrink()
+    {
+        lock (gate)
+        {
+            deferred.RemoveRange(0, CountOutdated(deferred.Count));
+            deferred.TrimExcess();
+        }
+    }
+
     /// <summary>The events until now. If a later snapshot is read first, this one has its events too.</summary>
     public Lazy<ImmutableArray<EventView>> Snapshot()
     {

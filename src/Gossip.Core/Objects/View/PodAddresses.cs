@@ -9,8 +9,8 @@ namespace Gossip.Core.View;
 /// <summary>The addresses of all pods on nodes that run theirs. It follows the placements, so it needs no view of any pod.</summary>
 sealed class PodAddresses(SlotTable slots, IMemberList members)
 {
-    readonly Dictionary<Ipv4, int> users = []; // an address may be given out again before its last pod's row is gone; looked up only
-    readonly HashSet<Ipv4> toggled = []; // added or removed since the last build
+    readonly Dictionary<Ipv4, int> changes = []; // in the number of an address's pods, since the last build
+    readonly Dictionary<Ipv4, int> reused = []; // an address may be given out again before its last pod's row is gone; looked up only
     HashSet<NodeId>? nodes; // whose pods are counted; null while nothing is
     ImmutableArray<Ipv4> all = [];
 
@@ -30,25 +30,33 @@ sealed class PodAddresses(SlotTable slots, IMemberList members)
     public ImmutableArray<Ipv4> Build()
     {
         if (nodes is null) Recount();
-        if (toggled.Count == 0) return all;
-        var merged = ImmutableArray.CreateBuilder<Ipv4>(users.Count);
+        if (changes.Count == 0) return all;
+        var merged = ImmutableArray.CreateBuilder<Ipv4>(all.Length + changes.Count);
         var rest = all.AsSpan();
-        foreach (var address in toggled.OrderBy(address => address))
+        foreach (var (address, change) in changes.OrderBy(change => change.Key))
         {
             var at = rest.BinarySearch(address);
+            var pods = (at < 0 ? 0 : PodsWith(address)) + change;
             merged.AddRange(rest[..(at < 0 ? ~at : at)]);
-            if (at < 0) merged.Add(address);
             rest = rest[(at < 0 ? ~at : at + 1)..];
+            if (pods > 0) merged.Add(address);
+            if (pods > 1) reused[address] = pods;
+            else reused.Remove(address);
         }
         merged.AddRange(rest);
-        toggled.Clear();
-        return all = merged.MoveToImmutable();
+        changes.Clear();
+        changes.TrimExcess();
+        var built = merged.DrainToImmutable();
+        return built.AsSpan().SequenceEqual(all.AsSpan()) ? all : all = built;
     }
+
+    /// <summary>Of an address of the last build.</summary>
+    int PodsWith(Ipv4 address) => reused.GetValueOrDefault(address, 1);
 
     void Recount()
     {
-        foreach (var address in users.Keys) Toggle(address);
-        users.Clear();
+        changes.Clear();
+        foreach (var address in all) changes[address] = -PodsWith(address);
         nodes = [.. members.All.ToArray().Where(member => member.HasPods).Select(member => member.Id)];
         foreach (var placement in nodes.SelectMany(slots.AdmissionsOf)) Count(placement, 1);
     }
@@ -56,13 +64,7 @@ sealed class PodAddresses(SlotTable slots, IMemberList members)
     void Count(Admission? placement, int by)
     {
         if (Ipv4.TryParse(placement?.Ip) is not { } address) return;
-        var count = CollectionsMarshal.GetValueRefOrAddDefault(users, address, out var wasUsed) += by;
-        if (count == 0) users.Remove(address);
-        if (count == 0 || !wasUsed) Toggle(address);
-    }
-
-    void Toggle(Ipv4 address)
-    {
-        if (!toggled.Remove(address)) toggled.Add(address);
+        var change = CollectionsMarshal.GetValueRefOrAddDefault(changes, address, out _) += by;
+        if (change == 0) changes.Remove(address);
     }
 }

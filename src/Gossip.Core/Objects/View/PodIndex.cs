@@ -98,7 +98,7 @@ sealed class PodIndex
     /// <summary>In order of id.</summary>
     public IEnumerable<PodView> OfOwner(Uid owner) => byOwner.Range(owner, static (pod, key) => pod.OwnerUid.CompareTo(key));
 
-    public static bool IsPlaced(PodView pod) => pod.Standing is not null || !pod.Admissions.IsDefaultOrEmpty;
+    public static bool IsPlaced(PodView pod) => pod.Standing is not null || !pod.Admissions.IsEmpty;
 
     public static int CompareNamespace(PodView pod, string @namespace) => string.CompareOrdinal(pod.Namespace, @namespace);
 

@@ -79,6 +79,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         if (notesEvents) WorkloadEvents.Note(pod, turn.Wall);
     }
 
+    public void OnBurstEnded() => events.Shrink();
+
     public ClusterView Build(Now now, ViewScope scope = ViewScope.Full) => scope switch
     {
         ViewScope.NetworkPods => BuildWithNetworkPods(now),

@@ -28,8 +28,8 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>More than this goes in one frame.</summary>
     const int MaxBytesByDatagram = 4 * RowPush.MaxDatagramBytes;
 
-    /// <summary>Bytes of updates in a frame, unless a single one is larger.</summary>
-    const int MaxFrameBytes = 256 * 1024;
+    /// <summary>Bytes of updates in a frame, unless a single one is larger. With its headers it fits a pooled buffer of 128 KiB.</summary>
+    const int MaxFrameBytes = 120 * 1024;
 
     /// <summary>The slowest link on which a frame is not taken for lost: 8 Mbit/s.</summary>
     const double MinBytesPerSecond = 1e6;
@@ -37,10 +37,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     /// <summary>Batches that are remembered, so that one which is sent again is not forwarded again.</summary>
     const int MaxReceived = 256;
 
-    /// <summary>The buffers that a frame of more than this has grown are kept only until the burst is over.</summary>
-    const int MaxKeptBytes = 8 * 1024;
-
-    static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1), LargeBufferKeptFor = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1);
 
     readonly SortedList<NodeId, PushLink> links = [];
     readonly PushLimit limit = new(timings);
@@ -51,7 +48,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     readonly Queue<(NodeId Sender, ulong Seq)> receivedInOrder = [];
     readonly WireBuffer scratch = new();
     ulong seq = random.Next() >> 34;
-    Instant? wakesAt, lossAt, largeAt;
+    Instant? wakesAt, lossAt;
     bool hasWork, wasDelayed;
 
     /// <summary>The namespace that a row belongs to; empty for none.</summary>
@@ -129,15 +126,6 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     public void Flush(Turn turn)
     {
         var now = turn.Monotonic;
-        if (now - largeAt > LargeBufferKeptFor)
-        {
-            scratch.Clear();
-            scratch.Shrink();
-            sending.TrimExcess();
-            ends.TrimExcess();
-            foreach (var link in links.Values) link.Shrink();
-            largeAt = null;
-        }
         if (!hasWork) return;
         if (limit.SendsFrom is { } from && now < from)
         {
@@ -157,6 +145,14 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         }
         if (batches > 0) limit.Spend(batches, areChildrenBusy: 2 * toBusy >= batches, now);
         hasWork = wasDelayed = false;
+    }
+
+    public void Shrink()
+    {
+        scratch.Reset();
+        sending.TrimExcess();
+        ends.TrimExcess();
+        foreach (var link in links.Values) link.Shrink();
     }
 
     void Enqueue(in QueuedUpdate queued)
@@ -187,7 +183,6 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             ends.Add(bytes.Length);
             needsFrame |= bytes.Length - start > RowPush.MaxDatagramBytes || bytes.Length > MaxBytesByDatagram;
         }
-        if (bytes.Length > MaxKeptBytes) largeAt = turn.Monotonic;
 
         var batches = 0;
         for (int first = 0, start = 0, next; first < ends.Count; first = next, start = ends[next - 1], batches++)

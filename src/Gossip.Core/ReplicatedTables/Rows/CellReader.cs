@@ -1,23 +1,19 @@
-using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using System.Text;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Replication;
 
 /// <summary>
-/// Goes over a row's cells where they lie. Every node has the rows of every pod in memory, so their cells are bytes, one after
-/// the other, and become objects for who asks for them: of each its head, its writer where that is not the birth's, its field, its value.
+/// Reads a row's cells in place. Every node has the rows of every pod in memory, so their cells are packed bytes, and become objects
+/// only on request.
 /// </summary>
+/// <remarks>
+/// The first byte is the row's kind. Then each cell has its writer and sequence number, both XORed with the birth's, its stamp, XORed
+/// with the previous cell's, its generation, and the lengths of its name and value. These six are varints. The name and value follow.
+/// </remarks>
 struct CellReader
 {
-    /// <param name="Value">Its length, as <paramref name="Name"/>.</param>
-    [StructLayout(LayoutKind.Sequential, Pack = 1)]
-    readonly record struct Head(ulong Seq, ulong Stamp, uint Generation, int Value, int Name, bool IsOthers);
-
-    static readonly int HeadBytes = Unsafe.SizeOf<Head>();
-    const int WriterBytes = sizeof(ulong);
+    const int MaxHeadBytes = 3 * 10 + 3 * 5;
 
     /// <summary>Those that the core writes and reads itself are the same string wherever they are read. The most usual first.</summary>
     static readonly string[] Known =
@@ -25,19 +21,19 @@ struct CellReader
             Fields.Deleting, Fields.Skip, Fields.LeastEpoch, Fields.Succeeded];
 
     readonly byte[] bytes;
-    readonly WriterId birth;
-    Head head;
-    int end; // of the cell that is looked at
+    readonly Dot birth;
+    int nameLength, valueLength;
+    int end = 1; // of the current cell
 
-    /// <param name="birth">Whose write made the row: cells of the same writer do not name it.</param>
-    internal CellReader(byte[] bytes, WriterId birth) => (this.bytes, this.birth) = (bytes, birth);
+    internal CellReader(byte[] bytes, Dot birth) => (this.bytes, this.birth) = (bytes, birth);
 
     /// <summary>Of the field, in UTF-8.</summary>
-    public readonly ReadOnlySpan<byte> Name => bytes.AsSpan(end - head.Value - head.Name, head.Name);
+    public readonly ReadOnlySpan<byte> Name => bytes.AsSpan(end - valueLength - nameLength, nameLength);
+
     public Dot Dot { get; private set; }
-    public readonly uint Generation => head.Generation;
-    public readonly Stamp Stamp => new(head.Stamp);
-    public readonly ReadOnlyMemory<byte> Value => bytes.AsMemory(end - head.Value, head.Value);
+    public uint Generation { get; private set; }
+    public Stamp Stamp { get; private set; }
+    public readonly ReadOnlyMemory<byte> Value => bytes.AsMemory(end - valueLength, valueLength);
 
     public readonly Cell Current => new(NameOf(Name), Dot, Generation, Stamp, Value);
 
@@ -50,34 +46,30 @@ struct CellReader
     public bool MoveNext()
     {
         if (end == bytes.Length) return false;
-        head = MemoryMarshal.Read<Head>(bytes.AsSpan(end));
-        end += HeadBytes;
-        Dot = new Dot(head.IsOthers ? new WriterId(BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(end))) : birth, head.Seq);
-        end += (head.IsOthers ? WriterBytes : 0) + head.Name + head.Value;
+        Dot = new Dot(new WriterId(birth.Writer.Value ^ ReadNumber()), birth.Seq ^ ReadNumber());
+        Stamp = new Stamp(Stamp.Value ^ ReadNumber());
+        Generation = (uint)ReadNumber();
+        nameLength = (int)ReadNumber();
+        valueLength = (int)ReadNumber();
+        end += nameLength + valueLength;
         return true;
     }
 
-    internal static byte[] Pack(WriterId birth, ReadOnlySpan<Cell> cells)
+    internal static byte[] Pack(RowKind kind, Dot birth, ReadOnlySpan<Cell> cells)
     {
-        var length = 0;
-        foreach (ref readonly var cell in cells)
-            length += HeadBytes + (cell.Dot.Writer == birth ? 0 : WriterBytes) + Encoding.UTF8.GetByteCount(cell.Field) + cell.Value.Length;
+        Span<byte> head = stackalloc byte[MaxHeadBytes];
+        var length = 1;
+        for (var i = 0; i < cells.Length; i++)
+            length += WriteHead(head, birth, cells, i) + Encoding.UTF8.GetByteCount(cells[i].Field) + cells[i].Value.Length;
+
         var bytes = new byte[length];
-        var rest = bytes.AsSpan();
-        foreach (ref readonly var cell in cells)
+        bytes[0] = (byte)kind;
+        for (int i = 0, at = 1; i < cells.Length; i++)
         {
-            var isOthers = cell.Dot.Writer != birth;
-            var name = Encoding.UTF8.GetByteCount(cell.Field);
-            MemoryMarshal.Write(rest, new Head(cell.Dot.Seq, cell.Stamp.Value, cell.Generation, cell.Value.Length, name, isOthers));
-            rest = rest[HeadBytes..];
-            if (isOthers)
-            {
-                BinaryPrimitives.WriteUInt64LittleEndian(rest, cell.Dot.Writer.Value);
-                rest = rest[WriterBytes..];
-            }
-            Encoding.UTF8.GetBytes(cell.Field, rest);
-            cell.Value.Span.CopyTo(rest[name..]);
-            rest = rest[(name + cell.Value.Length)..];
+            at += WriteHead(bytes.AsSpan(at), birth, cells, i);
+            at += Encoding.UTF8.GetBytes(cells[i].Field, bytes.AsSpan(at));
+            cells[i].Value.Span.CopyTo(bytes.AsSpan(at));
+            at += cells[i].Value.Length;
         }
         return bytes;
     }
@@ -87,5 +79,36 @@ struct CellReader
         foreach (var known in Known)
             if (Ascii.Equals(name, known)) return known;
         return Encoding.UTF8.GetString(name);
+    }
+
+    /// <summary>Returns the number of bytes written.</summary>
+    static int WriteHead(Span<byte> into, Dot birth, ReadOnlySpan<Cell> cells, int index)
+    {
+        ref readonly var cell = ref cells[index];
+        var previousStamp = index == 0 ? 0 : cells[index - 1].Stamp.Value;
+        ReadOnlySpan<ulong> numbers =
+        [
+            birth.Writer.Value ^ cell.Dot.Writer.Value, birth.Seq ^ cell.Dot.Seq, previousStamp ^ cell.Stamp.Value,
+            cell.Generation, (ulong)Encoding.UTF8.GetByteCount(cell.Field), (ulong)cell.Value.Length,
+        ];
+        var length = 0;
+        foreach (var number in numbers)
+        {
+            var rest = number;
+            for (; rest >= 0x80; rest >>= 7) into[length++] = (byte)(rest | 0x80);
+            into[length++] = (byte)rest;
+        }
+        return length;
+    }
+
+    ulong ReadNumber()
+    {
+        var number = 0UL;
+        for (var shift = 0; ; shift += 7)
+        {
+            var next = bytes[end++];
+            number |= (ulong)(next & 0x7F) << shift;
+            if (next < 0x80) return number;
+        }
     }
 }

@@ -156,6 +156,12 @@ sealed class Journal
         return At;
     }
 
+    public void Shrink()
+    {
+        record.Reset();
+        deferredRecord.Reset();
+    }
+
     bool IsDeferred(RowKind? kind) => MayDefer && kind is RowKind.Admission or RowKind.Summary;
 
     void SetTimer(Turn turn)

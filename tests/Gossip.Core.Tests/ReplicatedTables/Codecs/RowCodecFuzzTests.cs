@@ -98,11 +98,9 @@ public sealed class RowCodecFuzzTests
         var fields = Enumerable.Range(0, 200).Select(i => $"data.{i:d3}").ToArray();
         var dot = new Dot(new WriterId(ulong.MaxValue), CausalContext.SeqMost);
         var row = Sample(1, fields);
-        row = row with
-        {
-            Uid = new Uid(dot), Cells =
-                [.. row.Cells.Select((cell, i) => cell with { Dot = new Dot(dot.Writer, CausalContext.SeqMost - (ulong)i) })],
-        };
+        row = new Row(new Uid(dot), row.Kind,
+            [.. row.Cells.Select((cell, i) => cell with { Dot = new Dot(dot.Writer, CausalContext.SeqMost - (ulong)i) })]);
+
         Assert.True(Bytes(RowRemoval.Of(row)).Length <= Limits.DatagramMessage);
         Assert.True(Bytes(new Core.Replication.Digest(new byte[1024], ulong.MaxValue, true)).Length <= Limits.DatagramMessage);
     }

@@ -112,7 +112,7 @@ sealed class AuctionQueue(
         var now = turn.Monotonic;
         if (nextTick?.Ticks != (long)timer.Epoch) return; // an earlier timer has replaced this one
         nextTick = null;
-        if (open.Count == 0) sleeping.Clear();
+        DropEmptyLots();
         while (sleeping.TryPeek(out var lot, out var at) && at <= now.Ticks)
         {
             sleeping.Dequeue();
@@ -123,6 +123,11 @@ sealed class AuctionQueue(
         HastenRejected(now);
         if (sleeping.TryPeek(out _, out var next)) WakeBy(new Instant(next), turn);
         if (rejected.Count > 0) WakeBy(now + NeighbourPoll, turn);
+    }
+
+    public void DropEmptyLots()
+    {
+        if (open.Count == 0) sleeping.Clear();
     }
 
     /// <summary>Sorts the lots that changed into due and sleeping.</summary>
