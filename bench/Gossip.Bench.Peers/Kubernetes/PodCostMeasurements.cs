@@ -11,8 +11,8 @@ static class PodCostMeasurements
     /// <summary>What the cluster does so long afterwards still counts.</summary>
     static readonly TimeSpan Settling = TimeSpan.FromSeconds(3);
 
-    /// <summary>A quiet node returns its unused memory within this time.</summary>
-    static readonly TimeSpan Idle = TimeSpan.FromSeconds(35);
+    /// <summary>A node looks every 15 s whether it has been quiet since, and then returns its unused memory.</summary>
+    static readonly TimeSpan Idle = TimeSpan.FromSeconds(50);
 
     public static async Task DeletionAsync(RunSettings settings, int nodes, int pods, Recorder record)
     {

@@ -47,9 +47,15 @@ sealed class NodeMachine
     readonly Inbox inbox;
     readonly NodeParts parts;
     readonly IMemberObserver[] memberObservers;
-    readonly IRowObserver[] rowObservers;
     readonly ISlotObserver[] slotObservers;
     readonly IReportObserver[] reportObservers;
+
+    // These run for each pod. In the native executable, an interface call with many targets searches for its target each time.
+    readonly RowHook[] rowHooks;
+    readonly Action<PodId, Turn>[] slotHooks;
+
+    delegate void RowHook(in RowChange change, Turn turn);
+
     readonly List<PodId> dirty = [];
     readonly BurstDetector bursts = new();
     readonly INodeTrace? trace;
@@ -86,9 +92,10 @@ sealed class NodeMachine
         parts = new NodeParts(InTurnOrder());
         inbox = new Inbox(membership.Router, status.Identity, Members, parts, status.NewerData, trace, Settle);
         memberObservers = parts.That<IMemberObserver>();
-        rowObservers = parts.That<IRowObserver>();
         slotObservers = parts.That<ISlotObserver>();
         reportObservers = parts.That<IReportObserver>();
+        rowHooks = Array.ConvertAll(parts.That<IRowObserver>(), part => (RowHook)part.OnRow);
+        slotHooks = Array.ConvertAll(slotObservers, part => (Action<PodId, Turn>)part.OnSlot);
         if (Tables.NeedsPeer && !objects.KnowsOthers)
             Refusal = $"its data is damaged ({Tables.Damage}), and it knows no other node to recover from";
     }
@@ -328,14 +335,14 @@ sealed class NodeMachine
             {
                 var change = Tables.Changes[i];
                 trace?.OnRow(change);
-                foreach (var part in rowObservers) part.OnRow(change, turn);
+                foreach (var hook in rowHooks) hook(change, turn);
             }
             Tables.Changes.Reset();
             dirty.AddRange(Slots.Dirty);
             Slots.Dirty.Reset();
             foreach (var part in slotObservers) part.OnSlots(dirty, turn);
             foreach (var pod in dirty)
-                foreach (var part in slotObservers) part.OnSlot(pod, turn);
+                foreach (var hook in slotHooks) hook(pod, turn);
             dirty.Reset();
             foreach (var config in Slots.DirtyConfig)
                 foreach (var part in slotObservers) part.OnConfig(config, turn);

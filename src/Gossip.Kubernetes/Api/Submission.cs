@@ -31,6 +31,9 @@ sealed record Submission(
 
     public WriteDeadline Deadline { get; init; } = new();
 
+    /// <summary>The view that it was checked against a moment ago. Null if a webhook or a rule may have taken long since.</summary>
+    public ClusterIndex? Cluster { get; init; }
+
     /// <summary>For the audit log.</summary>
     public string Note { get; init; } = "";
 
@@ -95,6 +98,7 @@ sealed record Submission(
         {
             Planned = write.Planned,
             Deadline = request.Deadline,
+            Cluster = isIntercepted || isUpdate || kind is CustomKind ? null : cluster,
         };
         var isTooLarge = faults.Exists(fault => fault.Reason == FaultReason.TooLarge);
         if (kind is CustomKind custom && !isTooLarge)

@@ -109,7 +109,7 @@ sealed class Writer(ClusterAccess node)
     async Task<ClusterIndex> LookBeforeCreateAsync(Submission submission, CancellationToken ct)
     {
         var name = submission.Name;
-        var cluster = await node.LookAsync(ct);
+        var cluster = submission.Cluster ?? await node.LookAsync(ct);
         if (submission.Planned is { } planned) return planned.Assume(cluster, name.Namespace);
         if (!cluster.HasNamespace(name.Namespace)) cluster = await node.RefreshAsync(NamespaceKind.Instance.Name("", name.Namespace), ct);
         return cluster.Find(name) is not null || submission.DryRun ? await node.RefreshAsync(name, ct) : cluster;

@@ -23,8 +23,6 @@ sealed partial record Rejection(string Message, bool IsInvalid)
 /// </summary>
 static class AdmissionCheck
 {
-    const int Concurrency = 8;
-
     /// <param name="Namespace">The Namespace that an earlier step writes for it; null for none.</param>
     /// <param name="MayBeAllowedByThen">An earlier step changes what admission decides.</param>
     /// <param name="MayHaveParametersByThen">An earlier step creates an object that a policy may take its parameters from.</param>
@@ -34,12 +32,12 @@ static class AdmissionCheck
     public static async Task<(ObjectName Name, string Reason)[]> RunAsync(
         IObjectStore store, IReadOnlyList<PlannedChange> changes, CancellationToken cancel)
     {
-        Step[] steps = [.. StepsOf(changes)];
-        var reasons = new string?[steps.Length];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancel };
-        await Parallel.ForAsync(
-            0, steps.Length, options, async (index, stop) => reasons[index] = await CheckAsync(store, steps[index], stop));
-        return [.. steps.Zip(reasons).Where(each => each.Second is not null).Select(each => (each.First.Change.Name, each.Second!))];
+        List<(ObjectName, string)> rejected = [];
+        await Overlapping.RunAsync(StepsOf(changes), step => CheckAsync(store, step, cancel), (step, reason) =>
+        {
+            if (reason is not null) rejected.Add((step.Change.Name, reason));
+        });
+        return [.. rejected];
     }
 
     static IEnumerable<Step> StepsOf(IReadOnlyList<PlannedChange> changes)

@@ -46,7 +46,8 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
         var first = plan.Removals.FindAll(old => old.Action == ObjectAction.Deleted && claims.Overlaps(ClaimsOf(old.Name, old.Present)));
         await RemoveAsync(first, report, cancel);
         foreach (var old in first) await AwaitDeletionAsync(old.Name, cancel);
-        foreach (var write in plan.Writes.Where(write => !IsNamespace(write))) report(await WriteAsync(write, cancel));
+        foreach (var batch in BatchesOf(plan.Writes.Where(write => !IsNamespace(write))))
+            await Overlapping.RunAsync(batch, write => WriteAsync(write, cancel), (_, change) => report(change));
         await RemoveAsync(plan.Removals.Except(first), report, cancel);
         // An interrupted rollback can be repeated only while the version that it restores is still saved.
         if (plan.IsRollback) await SaveVersionsAsync(plan, cancel);
@@ -91,19 +92,38 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
             .Where(mounted => mounted.Claim.Length > 0);
     }
 
+    /// <summary>Neighbours of one kind form a batch, unless their order may matter, as for Services that take ports.</summary>
+    static List<List<PlannedChange>> BatchesOf(IEnumerable<PlannedChange> changes)
+    {
+        List<List<PlannedChange>> batches = [];
+        foreach (var change in changes)
+        {
+            var isIndependent = change.Name.Kind is "Pod" or "Deployment" or "ConfigMap" or "Secret";
+            if (isIndependent && batches is [.., var last] && last[0].Name.Kind == change.Name.Kind) last.Add(change);
+            else batches.Add([change]);
+        }
+        return batches;
+    }
+
     async Task RemoveAsync(IEnumerable<PlannedChange> removals, Action<ObjectChange> report, CancellationToken cancel)
     {
-        foreach (var removal in removals)
-        {
-            if (removal.KeepsFiles == false)
+        foreach (var batch in BatchesOf(removals))
+            await Overlapping.RunAsync(batch, removal => RemoveAsync(removal, cancel), (removal, wasThere) =>
             {
-                var claim = removal.Present!.DeepClone().AsObject().WithAnnotation(ReleasedVolume.AnonymousAnnotation, "false");
-                claim["metadata"]!.AsObject().Remove("resourceVersion");
-                await WriteAsync(PlannedChange.Verbatim(removal.Name, claim, removal.Present), cancel);
-            }
-            if (removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel))
-                report(new(removal.Name, removal.Action));
+                if (wasThere) report(new(removal.Name, removal.Action));
+            });
+    }
+
+    /// <returns>False if the object was gone already.</returns>
+    async Task<bool> RemoveAsync(PlannedChange removal, CancellationToken cancel)
+    {
+        if (removal.KeepsFiles == false)
+        {
+            var claim = removal.Present!.DeepClone().AsObject().WithAnnotation(ReleasedVolume.AnonymousAnnotation, "false");
+            claim["metadata"]!.AsObject().Remove("resourceVersion");
+            await WriteAsync(PlannedChange.Verbatim(removal.Name, claim, removal.Present), cancel);
         }
+        return removal.Action == ObjectAction.Kept || await store.DeleteAsync(removal.Name, cancel);
     }
 
     /// <summary>A deleted workload exists until its pods have ended.</summary>

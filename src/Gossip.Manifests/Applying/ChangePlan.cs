@@ -82,8 +82,7 @@ sealed class ChangePlan
         others = [.. others.Except(dropped)];
         var names = applications.SelectMany(application => application.Objects.Select(application.NameOf)).ToArray();
         var namespaces = names.Select(name => name.Namespace).Union(tracked.Select(own => own.Namespace)).Except([""]).Select(NamespaceOf);
-        var present = new Dictionary<ObjectName, JsonObject?>();
-        foreach (var name in names.Union(namespaces)) present[name] = await store.FindAsync(name, cancel);
+        var present = await FindAllAsync(store, names.Union(namespaces), cancel);
         var manifests = PlanWrites(applications, name => present[name], store.Matches, others, diagnostics, restartsEnded);
         var unchangedUnits = applications.Where(IsUnchangedUnit).SelectMany(unit => unit.Objects.Select(unit.NameOf)).ToHashSet();
         for (var i = 0; i < Writes.Count; i++)
@@ -221,6 +220,14 @@ sealed class ChangePlan
         return plan;
     }
 
+    static async Task<OrderedDictionary<ObjectName, JsonObject?>> FindAllAsync(
+        IObjectStore store, IEnumerable<ObjectName> names, CancellationToken cancel)
+    {
+        OrderedDictionary<ObjectName, JsonObject?> found = [];
+        await Overlapping.RunAsync(names, name => store.FindAsync(name, cancel), found.Add);
+        return found;
+    }
+
     async Task ReadInventoriesAsync(IObjectStore store, IReadOnlyList<Application> applications, CancellationToken cancel)
     {
         trustsInventories = applications.Any(application => application.TrustsInventory);
@@ -248,9 +255,9 @@ sealed class ChangePlan
         IObjectStore store, Inventory owner, IEnumerable<ObjectName> names, Inventory[] others, bool volumes, CancellationToken cancel)
     {
         List<PlannedChange> planned = [];
-        foreach (var name in names.Except(Removals.Select(removal => removal.Name)).ToArray())
+        foreach (var (name, present) in await FindAllAsync(store, names.Except(Removals.Select(removal => removal.Name)), cancel))
         {
-            if (await store.FindAsync(name, cancel) is not { } present || ObjectUpdate.IsDeleting(present)) continue;
+            if (present is null || ObjectUpdate.IsDeleting(present)) continue;
             if (owner.Name.Length > 0 && !IsOwn(owner, name, present)) continue;
             var stays = !volumes && HoldsData(present) || present.Annotation(ObjectMeta.BindMount) == "true" || IsLeftByRollback(name)
                 || others.Any(other => other.Objects.Contains(name));

@@ -81,7 +81,7 @@ sealed class Admission
     public bool HasEnded => Phase is PodPhase.Succeeded or PodPhase.Failed;
     public bool IsReady => Has(StatusFlags.IsReady);
     public bool IsDraining => Has(StatusFlags.IsDraining);
-    public string Ip => !Has(StatusFlags.HasAddress) ? "" : status?.Ip ?? AdmissionCodec.ReadStatusHead(StatusCell(Row)).Ip;
+    public string Ip => !Has(StatusFlags.HasAddress) ? "" : status?.Ip ?? AdmissionCodec.ReadIp(StatusCell(Row));
 
     /// <inheritdoc cref="AdmissionStatus.Use"/>
     internal Load? Use => Has(StatusFlags.HasUse) ? (status ?? ReadStatus()).Use : null;

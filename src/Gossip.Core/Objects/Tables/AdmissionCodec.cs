@@ -340,6 +340,13 @@ static class AdmissionCodec
         static StatusFlags If(bool holds, StatusFlags flag) => holds ? flag : StatusFlags.None;
     }
 
+    public static string ReadIp(ReadOnlyMemory<byte> status)
+    {
+        var reader = new MessagePackReader(status);
+        ReadStart(ref reader);
+        return Codec.ReadText(ref reader, IpMax, "status.ip");
+    }
+
     /// <summary>A status up to its start time, without its texts and containers.</summary>
     public static AdmissionStatus ReadStatusHead(ReadOnlyMemory<byte> status)
     {

@@ -23,7 +23,7 @@ sealed class CatalogObject
     public string ShownUid => Strong?.Uid.ToString() ?? Uid.Shown(Birth.IsSinceV6);
 
     public Stamp CreatedAt => Row[Fields.Birth]!.Value.Stamp;
-    public bool IsDeleting => Row[Fields.Deleting] is { IsNull: false };
+    public bool IsDeleting { get; private set; }
     public Deletion? Deletion => Tables.Deletion.Of(Row[Fields.Deleting]);
 
     /// <summary>Somebody wants to do something before it is gone: it stays until they have taken their names out of the list.</summary>
@@ -111,6 +111,7 @@ sealed class CatalogObject
     internal void Take(Row row)
     {
         Row = row;
+        IsDeleting = row[Fields.Deleting] is { IsNull: false };
         merged = ElementMerge.Resolve(Name.Kind, row);
         foreach (var (path, json) in PackedData.Unpack(ObjectKinds.Of(Name), row)) (merged ??= [])[path] = json;
         if (!Birth.IsCopy || row[Fields.Strong] is not { } copy || copy.Generation == Count) return;

@@ -183,7 +183,7 @@ sealed class PodFacts
         slot.Admissions = Admissions;
         slot.GreatestEpoch = Epoch.Max(greatestSeen, failed is null ? Epoch.None : failed.Max);
         // Who restarted has not seen the admissions of before that are gone; whoever called a round for the epoch after them had.
-        if (last is not null && HeadOf(last).Run.Epoch is { Value: > 0 } called)
+        if (last is not null && RoundSummaryCodec.ReadRun(last[Fields.Round]!.Value.Value).Epoch is { Value: > 0 } called)
             slot.GreatestEpoch = Epoch.Max(slot.GreatestEpoch, new Epoch(called.Value - 1));
     }
 

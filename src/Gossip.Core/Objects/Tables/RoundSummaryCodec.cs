@@ -135,6 +135,13 @@ static class RoundSummaryCodec
         return head;
     }
 
+    internal static PodRun ReadRun(ReadOnlyMemory<byte> cell)
+    {
+        var reader = new MessagePackReader(cell);
+        Codec.ReadArray(ref reader, Fields, "round");
+        return PodCodec.ReadRun(ref reader);
+    }
+
     internal static ImmutableArray<RoundAnswer> ReadAnswers(ReadOnlyMemory<byte> cell)
     {
         ReadHead(cell, out var from);

@@ -16,9 +16,11 @@ sealed class PodAddresses(SlotTable slots, IMemberList members)
 
     public void Note(Admission? before, Admission? after)
     {
-        if (nodes?.Contains((after ?? before)?.Node ?? NodeId.None) != true || before?.Ip == after?.Ip) return;
-        Count(before, -1);
-        Count(after, 1);
+        if (nodes?.Contains((after ?? before)?.Node ?? NodeId.None) != true) return;
+        var (old, now) = (before?.Ip, after?.Ip);
+        if (old == now) return;
+        Count(old, -1);
+        Count(now, 1);
     }
 
     public void Note(in MemberChange change)
@@ -58,12 +60,12 @@ sealed class PodAddresses(SlotTable slots, IMemberList members)
         changes.Clear();
         foreach (var address in all) changes[address] = -PodsWith(address);
         nodes = [.. members.All.ToArray().Where(member => member.HasPods).Select(member => member.Id)];
-        foreach (var placement in nodes.SelectMany(slots.AdmissionsOf)) Count(placement, 1);
+        foreach (var placement in nodes.SelectMany(slots.AdmissionsOf)) Count(placement.Ip, 1);
     }
 
-    void Count(Admission? placement, int by)
+    void Count(string? ip, int by)
     {
-        if (Ipv4.TryParse(placement?.Ip) is not { } address) return;
+        if (Ipv4.TryParse(ip) is not { } address) return;
         var change = CollectionsMarshal.GetValueRefOrAddDefault(changes, address, out _) += by;
         if (change == 0) changes.Remove(address);
     }

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Core.Primitives;
 
@@ -8,12 +10,12 @@ namespace Gossip.Core.Replication;
 /// only on request.
 /// </summary>
 /// <remarks>
-/// The first byte is the row's kind. Then each cell has its writer and sequence number, both XORed with the birth's, its stamp, XORed
-/// with the previous cell's, its generation, and the lengths of its name and value. These six are varints. The name and value follow.
+/// The first byte is the row's kind. Then each cell has its stamp, five varints, its name and its value. The varints are its writer and
+/// sequence number, both XORed with the birth's, its generation, and the two lengths.
 /// </remarks>
 struct CellReader
 {
-    const int MaxHeadBytes = 3 * 10 + 3 * 5;
+    const int MaxHeadBytes = sizeof(ulong) + 2 * 10 + 3 * 5;
 
     /// <summary>Those that the core writes and reads itself are the same string wherever they are read. The most usual first.</summary>
     static readonly string[] Known =
@@ -46,12 +48,13 @@ struct CellReader
     public bool MoveNext()
     {
         if (end == bytes.Length) return false;
-        Dot = new Dot(new WriterId(birth.Writer.Value ^ ReadNumber()), birth.Seq ^ ReadNumber());
-        Stamp = new Stamp(Stamp.Value ^ ReadNumber());
-        Generation = (uint)ReadNumber();
-        nameLength = (int)ReadNumber();
-        valueLength = (int)ReadNumber();
-        end += nameLength + valueLength;
+        Stamp = new Stamp(BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(end)));
+        var at = end + sizeof(ulong);
+        Dot = new Dot(new WriterId(birth.Writer.Value ^ ReadNumber(bytes, ref at)), birth.Seq ^ ReadNumber(bytes, ref at));
+        Generation = (uint)ReadNumber(bytes, ref at);
+        nameLength = (int)ReadNumber(bytes, ref at);
+        valueLength = (int)ReadNumber(bytes, ref at);
+        end = at + nameLength + valueLength;
         return true;
     }
 
@@ -59,17 +62,18 @@ struct CellReader
     {
         Span<byte> head = stackalloc byte[MaxHeadBytes];
         var length = 1;
-        for (var i = 0; i < cells.Length; i++)
-            length += WriteHead(head, birth, cells, i) + Encoding.UTF8.GetByteCount(cells[i].Field) + cells[i].Value.Length;
+        foreach (ref readonly var cell in cells)
+            length += WriteHead(head, birth, cell) + Encoding.UTF8.GetByteCount(cell.Field) + cell.Value.Length;
 
         var bytes = new byte[length];
         bytes[0] = (byte)kind;
-        for (int i = 0, at = 1; i < cells.Length; i++)
+        var at = 1;
+        foreach (ref readonly var cell in cells)
         {
-            at += WriteHead(bytes.AsSpan(at), birth, cells, i);
-            at += Encoding.UTF8.GetBytes(cells[i].Field, bytes.AsSpan(at));
-            cells[i].Value.Span.CopyTo(bytes.AsSpan(at));
-            at += cells[i].Value.Length;
+            at += WriteHead(bytes.AsSpan(at), birth, cell);
+            at += Encoding.UTF8.GetBytes(cell.Field, bytes.AsSpan(at));
+            cell.Value.Span.CopyTo(bytes.AsSpan(at));
+            at += cell.Value.Length;
         }
         return bytes;
     }
@@ -82,16 +86,15 @@ struct CellReader
     }
 
     /// <summary>Returns the number of bytes written.</summary>
-    static int WriteHead(Span<byte> into, Dot birth, ReadOnlySpan<Cell> cells, int index)
+    static int WriteHead(Span<byte> into, Dot birth, in Cell cell)
     {
-        ref readonly var cell = ref cells[index];
-        var previousStamp = index == 0 ? 0 : cells[index - 1].Stamp.Value;
+        BinaryPrimitives.WriteUInt64LittleEndian(into, cell.Stamp.Value);
         ReadOnlySpan<ulong> numbers =
         [
-            birth.Writer.Value ^ cell.Dot.Writer.Value, birth.Seq ^ cell.Dot.Seq, previousStamp ^ cell.Stamp.Value,
-            cell.Generation, (ulong)Encoding.UTF8.GetByteCount(cell.Field), (ulong)cell.Value.Length,
+            birth.Writer.Value ^ cell.Dot.Writer.Value, birth.Seq ^ cell.Dot.Seq, cell.Generation,
+            (ulong)Encoding.UTF8.GetByteCount(cell.Field), (ulong)cell.Value.Length,
         ];
-        var length = 0;
+        var length = sizeof(ulong);
         foreach (var number in numbers)
         {
             var rest = number;
@@ -101,12 +104,13 @@ struct CellReader
         return length;
     }
 
-    ulong ReadNumber()
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    static ulong ReadNumber(byte[] bytes, ref int at)
     {
         var number = 0UL;
         for (var shift = 0; ; shift += 7)
         {
-            var next = bytes[end++];
+            var next = bytes[at++];
             number |= (ulong)(next & 0x7F) << shift;
             if (next < 0x80) return number;
         }

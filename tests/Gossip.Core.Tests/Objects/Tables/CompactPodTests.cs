@@ -83,6 +83,45 @@ public class CompactPodTests
         Assert.InRange(accepted, 1, 7 * whole.Length - 1);
     }
 
+    [Property]
+    public void A_row_gives_back_its_cells(ulong writer, ulong seq, (ulong Writer, ulong Seq, uint Generation, byte[] Value)[] written)
+    {
+        var birth = new Dot(new WriterId(writer), ~seq);
+        Cell[] cells =
+        [
+            .. written.Select((cell, i) => new Cell(
+                new string('é', 40 * i), new Dot(new WriterId(~cell.Writer), cell.Seq), ~cell.Generation, new Stamp(~cell.Seq), cell.Value)),
+        ];
+
+        var row = new Row(new Uid(birth), RowKind.Summary, cells);
+
+        Assert.Equal(RowKind.Summary, row.Kind);
+        Assert.Equal(cells.Select(Describe), row.Cells.Select(Describe));
+
+        static string Describe(Cell cell) => $"{cell with { Value = default }} {Convert.ToHexString(cell.Value.Span)}";
+    }
+
+    [Property]
+    public void The_placements_of_a_pod_behave_as_a_list(byte[] steps)
+    {
+        var birth = new AdmissionBirth(NodeId.Of("n1"), default, default, "");
+        AdmissionList compact = [];
+        List<Admission> expected = [];
+        foreach (var step in steps)
+        {
+            var placement = new Admission(new Uid(1, (ulong)(step % 3) + 1), birth, AdmissionStatus.Admitted);
+            compact = compact.Remove(placement.Uid);
+            if (expected.RemoveAll(held => held.Uid == placement.Uid) == 0)
+            {
+                var at = step / 3 % (expected.Count + 1);
+                compact = compact.Insert(at, placement);
+                expected.Insert(at, placement);
+            }
+            Assert.Equal(expected, compact);
+            Assert.Equal((expected.Count, expected.Count == 0), (compact.Count, compact.IsEmpty));
+        }
+    }
+
     static Row RowWith(ReadOnlyMemory<byte> status)
     {
         var cluster = new TestCluster();

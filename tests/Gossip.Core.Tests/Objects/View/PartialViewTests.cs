@@ -64,6 +64,20 @@ public sealed class PartialViewTests
         Assert.Single(Partial.Pods);
     }
 
+    [Fact]
+    public void An_address_that_two_pods_have_stays_until_both_are_gone()
+    {
+        cluster.Create("hello", 2);
+        var placements = Array.ConvertAll(cluster.Wanted, slot => cluster.Admit(slot, "n1", status: now => now with { Ip = "10.0.0.7" }));
+        var before = Partial.PodAddresses;
+        Assert.Equal("10.0.0.7", Assert.Single(before).ToString());
+
+        cluster.Withdraw(placements[0]);
+        Assert.True(before == Partial.PodAddresses);
+        cluster.Withdraw(placements[1]);
+        Assert.Empty(Partial.PodAddresses);
+    }
+
     [Property]
     public void It_has_the_selected_pods_the_endpoints_the_nodes_and_the_services_of_the_full_view(byte[] steps)
     {
