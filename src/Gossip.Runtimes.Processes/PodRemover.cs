@@ -9,6 +9,9 @@ namespace Gossip.Runtimes.Processes;
 /// <summary>Ends what is left of pods and frees what they held.</summary>
 sealed class PodRemover(ProcessContext context)
 {
+    /// <summary>A directory with large volumes lets the next ones pass after this time.</summary>
+    static readonly TimeSpan MaxTurn = TimeSpan.FromMilliseconds(100);
+
     /// <summary>A folder that tells of no pod (cut while it was written, damaged): nothing may run from it.</summary>
     public async Task ClearAsync(PodFolder folder)
     {
@@ -26,8 +29,18 @@ sealed class PodRemover(ProcessContext context)
     {
         var hasAddress = !folder.Rests;
         await EndSandboxAsync(folder, ip).ConfigureAwait(false);
-        folder.Delete(context.Options.Note);
+        await DeleteInTurnAsync(folder).ConfigureAwait(false);
         if (hasAddress) context.Addresses.Free(ip);
+    }
+
+    /// <summary>The kernel locks the parent directory for each removal, so many at once would only spin and block threads.</summary>
+    async Task DeleteInTurnAsync(PodFolder folder)
+    {
+        await context.DeletionTurn.WaitAsync().ConfigureAwait(false);
+        var deletion = Task.Run(() => folder.Delete(context.Options.Note));
+        await deletion.WaitAsync(MaxTurn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        context.DeletionTurn.Release();
+        await deletion.ConfigureAwait(false);
     }
 
     /// <summary>The same, but its folder stays.</summary>

@@ -64,6 +64,9 @@ sealed class ProcessContext : IDisposable
     /// </summary>
     public SemaphoreSlim Turns { get; } = new(2 * Environment.ProcessorCount);
 
+    /// <summary>Held while the directory of a pod is deleted.</summary>
+    public SemaphoreSlim DeletionTurn { get; } = new(1);
+
     public LeftoverCheck Leftovers { get; } = new();
 
     /// <exception cref="StartError">It was uninstalled while isolated pods ran.</exception>

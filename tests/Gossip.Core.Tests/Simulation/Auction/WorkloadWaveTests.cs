@@ -18,7 +18,7 @@ public sealed class WorkloadWaveTests
         CreateInARow("later", 8, replicas: 2);
         Assert.Equal((WorkloadWaves.FreePods, 1, 0), (Placed("first"), Placed("other"), Placed("later")));
 
-        cluster.Run(1);
+        cluster.Run(2);
         Assert.Equal(16, Placed("later"));
     }
 
@@ -30,7 +30,7 @@ public sealed class WorkloadWaveTests
     }
 
     [Fact]
-    public void Writes_without_a_pause_delay_no_pod_for_more_than_three_seconds()
+    public void Writes_without_a_pause_delay_no_pod_for_more_than_five_seconds()
     {
         CreateInARow("first", WorkloadWaves.FreeWorkloads, Replicas);
         CreateInARow("later", 1, replicas: 2);

@@ -13,10 +13,10 @@ sealed class WorkloadWaves
     /// <summary>A wave starts at once with so many Deployments and pods. Most applications have fewer.</summary>
     public const int FreeWorkloads = 4, FreePods = 200;
 
-    /// <summary>A wave ends after a pause this long, or half as long as it has lasted.</summary>
-    public static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250);
+    /// <summary>Placing the first ones can delay the next write for most of this.</summary>
+    public static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    public static readonly TimeSpan MaxLength = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan MaxLength = TimeSpan.FromSeconds(5);
 
     sealed class Wave(Instant start)
     {
@@ -40,10 +40,7 @@ sealed class WorkloadWaves
         if (wave is { Workloads: >= FreeWorkloads, Pods: >= FreePods }) wave.Waiting.Add(workload.Uid);
         wave.Workloads++;
         wave.Pods += workload.Slots.Count;
-
-        var length = now - wave.Start;
-        var pause = length / 2 > MinPause ? length / 2 : MinPause;
-        wave.End = length + pause < MaxLength ? now + pause : wave.Start + MaxLength;
+        wave.End = now + Pause < wave.Start + MaxLength ? now + Pause : wave.Start + MaxLength;
     }
 
     /// <summary>Until when the pod waits for the rest of its wave. A time in the past if it does not wait.</summary>
