@@ -44,12 +44,6 @@ sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList membe
         var rank = members.RankOfSelf(point);
         if (rank < 0) return default;
 
-        if (open.Waves.WaitsUntil(sample) is var waveEnd && now < waveEnd)
-        {
-            lot.LastSign = Max(lot.LastSign, waveEnd); // the owner waits too, so it is not silent
-            return (null, waveEnd);
-        }
-
         var earliest = lot.NextRound;
         if (sample.Home is null || sample.Gang is not null) earliest = Max(earliest, ring.HandoverEnds(now));
         if (DemandOf(sample) is { } demand)

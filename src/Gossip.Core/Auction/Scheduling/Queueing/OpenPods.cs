@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
@@ -13,7 +12,7 @@ namespace Gossip.Core.Scheduling;
 /// and counts this node's awards in the tallies until their placements arrive.
 /// </summary>
 sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members, AuctionRing ring)
-    : INodePart, IRowObserver, ISlotObserver
+    : INodePart, ISlotObserver
 {
     readonly KeyedSet<PodId, OpenPod> pods = new(pod => pod.Run.Pod);
     readonly Dictionary<LotKey, Lot> lots = [];
@@ -24,8 +23,6 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     public SiblingIndex Siblings => field ??= new(slots, members, this);
 
     public ClusterRules Rules { get; } = new(members);
-
-    public WorkloadWaves Waves { get; } = new();
 
     /// <summary>Lots that were in a <see cref="WaitingLine"/> when their pod went. <see cref="AuctionQueue"/> empties it.</summary>
     public List<Lot> Emptied { get; } = [];
@@ -60,12 +57,6 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     }
 
     public IEnumerable<Lot> LotsOf(Gang gang) => gang.Members.Keys.Select(pod => Find(pod)?.Lot).OfType<Lot>().Distinct();
-
-    public void OnRow(in RowChange change, Turn turn)
-    {
-        if (change is { Kind: RowKind.Object, Before: null } && slots.Objects.Find(change.Uid) is { } created)
-            Waves.OnCreated(created, turn.Monotonic);
-    }
 
     public void OnSlot(PodId id, Turn turn)
     {
