@@ -4,6 +4,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -41,6 +42,7 @@ sealed class ClusterAccess
         (this.ask, Clock, this.pods, this.changes) = (ask, clock, pods, changes);
         (Histories, Admission, Conversions) = (new Histories(this), new AdmissionChain(this), new Conversions(this));
         Authorizer = new Authorizer(this);
+        Quotas = new QuotaGate(this);
         diagnoses = new DiagnosisCache(clock);
         upstreams = new(() => new UpstreamClient(this));
     }
@@ -61,6 +63,8 @@ sealed class ClusterAccess
     public Conversions Conversions { get; }
 
     public Authorizer Authorizer { get; }
+
+    public QuotaGate Quotas { get; }
 
     public UpstreamClient Upstreams => upstreams.Value;
 

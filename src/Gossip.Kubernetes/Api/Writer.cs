@@ -91,7 +91,7 @@ sealed class Writer(ClusterAccess node)
         }
         foreach (var old in kind.Expired(cluster, node.Clock.GetUtcNow()))
             await node.AskAsync(new DeleteObject(old.Name, null) { Only = old.Uid }, ct);
-        var reply = await node.AskAsync(request, ct);
+        var reply = await node.Quotas.StoreAsync(request, submission, submission.Root, null, cluster, ct);
         // By its copy this node knows that the name is a register's, and where the client's next request belongs.
         if (!kind.IsStrong && isStrong && reply is ObjectStored or Refused { Because: RefusedBecause.AlreadyExists })
             await node.UntilAsync(now => now.Find(name) is not null, CopyWithin, ct);
@@ -182,7 +182,7 @@ sealed class Writer(ClusterAccess node)
             ? new CreateObject(name, kind.StoredApiVersion, fields) { Template = template }
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields)
             { Template = template, KeepsPod = update.KeepsPod, RaisesGeneration = KindGenerations.IsRaised(kind, held, fields) };
-        var reply = await node.AskAsync(submission.Mark(request), ct);
+        var reply = await node.Quotas.StoreAsync(submission.Mark(request), submission, wanted, present, cluster, ct);
         var isFinalized = reply is ObjectStored && held is { Deleting: true } && (await node.LookAsync(ct)).Object(held.Uid) is null;
         var answer = isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
         kind.AsUpdated(answer.Body, present);

@@ -1,7 +1,8 @@
 namespace Gossip.Kubernetes.Watching;
 
 /// <summary>The latest changes of one kind, by their numbers. Not thread-safe.</summary>
-sealed class ChangeLog
+/// <param name="used">The numbers up to this one were given out before.</param>
+sealed class ChangeLog(ulong used = 0)
 {
     /// <summary>What open watches may fall behind: 50,000 pods that come, are placed and change three times.</summary>
     const int MaxUnread = 1 << 18;
@@ -10,9 +11,9 @@ sealed class ChangeLog
     long bytes;
 
     /// <summary>The number of the oldest change that is kept.</summary>
-    public ulong First { get; private set; } = 2;
+    public ulong First { get; private set; } = used + 2;
 
-    public ulong Last { get; private set; } = 1;
+    public ulong Last { get; private set; } = used + 1;
 
     /// <summary>Every open watch has read the changes up to this one.</summary>
     public ulong ReadByAll { get; set; } = ulong.MaxValue;

@@ -15,6 +15,7 @@ sealed class Histories(ClusterAccess node)
     static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(15);
 
     readonly Dictionary<string, KindHistory> all = new(StringComparer.Ordinal); // by where the kind is served
+    readonly Dictionary<string, HistoryEnd> dropped = new(StringComparer.Ordinal);
 
     readonly Lock gate = new();
     int watchers;
@@ -32,7 +33,7 @@ sealed class Histories(ClusterAccess node)
             if (!all.TryGetValue(place, out var history) || history.Kind != kind)
             {
                 history?.Retire();
-                all[place] = history = new KindHistory(kind, node.Self);
+                all[place] = history = new KindHistory(kind, node.Self, dropped.Remove(place, out var end) ? end : null);
             }
             history.MarkRead();
             if (!isSweeping) _ = Task.Run(KeepSweepingAsync);
@@ -59,6 +60,7 @@ sealed class Histories(ClusterAccess node)
         lock (gate)
         {
             history.MarkRead();
+            history.WasWatched = true;
             history.Watchers--;
             watchers--;
         }
@@ -98,14 +100,18 @@ sealed class Histories(ClusterAccess node)
     /// <summary>Drops the histories that nobody needs. Returns whether any is left.</summary>
     internal async Task<bool> SweepAsync()
     {
-        List<KindHistory> outdated = [];
+        List<(KindHistory History, bool IsIdle)> outdated = [];
         lock (gate)
         {
             foreach (var (place, history) in all)
             {
-                if (!history.Sweep()) continue;
-                if (history.IsIrreplaceable) outdated.Add(history);
-                else all.Remove(place);
+                var isIdle = history.Sweep();
+                if (isIdle && !history.IsIrreplaceable)
+                {
+                    all.Remove(place);
+                    dropped[place] = history.Ending;
+                }
+                else if (isIdle || history is { WasWatched: true, Watchers: 0 }) outdated.Add((history, isIdle));
             }
             isSweeping = all.Count > 0;
             if (!isSweeping)
@@ -114,8 +120,8 @@ sealed class Histories(ClusterAccess node)
                 return false;
             }
         }
-        // Such a history can go once it has seen that its terminating objects are gone.
-        foreach (var history in outdated) history.Advance(await node.LookAsync(CancellationToken.None));
+        // An idle history gets another minute to see its terminating objects go. The others keep up for a watch that resumes.
+        foreach (var (history, isIdle) in outdated) history.Advance(await node.LookAsync(CancellationToken.None), keepsAlive: isIdle);
         return true;
     }
 

@@ -11,7 +11,8 @@ namespace Gossip.Kubernetes.Watching;
 /// changed is rendered, and only what a reader would see is a change. Watchers read the changes by their numbers and have no queues of
 /// their own; who is too slow finds its place gone. Thread-safe.
 /// </summary>
-sealed class KindHistory(ServedKind kind, NodeId node = default)
+/// <param name="earlier">Where the kind's previous history ended. Its versions then count as older ones of this history.</param>
+sealed class KindHistory(ServedKind kind, NodeId node = default, HistoryEnd? earlier = null)
 {
     /// <summary>What a client that lost its connection can catch up with: 2,048 changes, of 16 MiB of JSON at most.</summary>
     internal const int ChangesMax = 2048, BytesMax = 16 << 20;
@@ -32,7 +33,7 @@ sealed class KindHistory(ServedKind kind, NodeId node = default)
     internal const int IdleSweeps = 4;
 
     readonly Lock gate = new();
-    readonly ChangeLog log = new();
+    readonly ChangeLog log = new(earlier?.Number ?? 0);
     readonly Queue<KindSnapshot> kept = new();
     readonly ShownCache cache = new();
     readonly HashSet<Watch> open = [];
@@ -45,9 +46,15 @@ sealed class KindHistory(ServedKind kind, NodeId node = default)
 
     public ServedKind Kind => kind;
 
-    public KindLife Life { get; } = new(node);
+    public KindLife Life { get; } = earlier?.Life ?? new(node);
 
     public int Watchers;
+
+    /// <summary>A watch of it has ended, so its client may come back for the changes since.</summary>
+    public bool WasWatched { get; set; }
+
+    /// <summary>Only for a history that nobody uses any more.</summary>
+    public HistoryEnd Ending => new(Life, log.Last);
 
     /// <summary>Whether clients could move to another node, as far as the latest view knows.</summary>
     public bool HasPeers => now?.Cluster.View.Nodes.Length > 1;
@@ -74,11 +81,12 @@ sealed class KindHistory(ServedKind kind, NodeId node = default)
     }
 
     /// <summary>The kind as a view has it, or as a later one has that somebody else brought.</summary>
-    public KindSnapshot Advance(ClusterIndex cluster)
+    /// <param name="keepsAlive">Whether this counts as a read.</param>
+    public KindSnapshot Advance(ClusterIndex cluster, bool keepsAlive = true)
     {
         lock (gate)
         {
-            sweepsSinceRead = 0;
+            if (keepsAlive) sweepsSinceRead = 0;
             return Follow(cluster);
         }
     }

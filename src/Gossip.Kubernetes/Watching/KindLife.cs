@@ -39,3 +39,7 @@ sealed class KindLife(NodeId node)
 
     static ulong PrefixOf(NodeId node) => (1UL << NodeBits) | (node.Value & ((1UL << NodeBits) - 1));
 }
+
+/// <summary>What remains of a history that was dropped.</summary>
+/// <param name="Number">Of its last change.</param>
+readonly record struct HistoryEnd(KindLife Life, ulong Number);

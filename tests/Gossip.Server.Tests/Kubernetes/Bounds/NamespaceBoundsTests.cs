@@ -59,6 +59,18 @@ public class NamespaceBoundsTests(TwoNodes nodes) : IAsyncLifetime
         await ForbiddenAsync("secrets", """{"metadata":{"name":"b"}}""", "requested: secrets=1, used: secrets=1");
     }
 
+    [Theory, InlineData("pods"), InlineData("secrets")]
+    public async Task Concurrent_creates_through_one_node_do_not_exceed_a_quota(string plural)
+    {
+        await WithAsync("resourcequotas", $$"""{"hard":{"{{plural}}":"3"} }""");
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 16).Select(i =>
+            served.PostAsync($"{core}/{plural}", plural == "pods" ? Pod($"p{i}", "{}") : $$"""{"metadata":{"name":"s{{i}}"} }""")));
+
+        Assert.Equal(3, responses.Count(response => response.Code == HttpStatusCode.Created));
+        Assert.Equal(13, responses.Count(response => response.Code == HttpStatusCode.Forbidden));
+    }
+
     [Theory]
     [InlineData("requests.storage", "1Gi", "persistentvolumeclaims", "requests.storage=2Gi")]
     [InlineData("local.storageclass.storage.k8s.io/persistentvolumeclaims", "0", "persistentvolumeclaims", "persistentvolumeclaims=1")]

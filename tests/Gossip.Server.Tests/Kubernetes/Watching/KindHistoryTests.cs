@@ -201,6 +201,40 @@ public sealed class KindHistoryTests
     }
 
     [Fact]
+    public async Task A_watch_that_resumes_hears_of_an_object_that_came_and_went_meanwhile()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        var node = new ClusterAccess((request, cancel) => cluster[0].AskAsync(request, cancel), TimeProvider.System, null, null);
+        var history = node.Histories.Of(SecretKind.Instance);
+        var seen = history.Advance(await node.LookAsync(default)).Number;
+        node.Histories.Join(history);
+        node.Histories.Leave(history);
+
+        await SendAsync(cluster, HttpMethod.Post, $"{Core}/secrets", Object("v1", "Secret", "brief"));
+        await node.Histories.SweepAsync();
+        await SendAsync(cluster, HttpMethod.Delete, $"{Core}/secrets/brief");
+        history.Advance(await node.LookAsync(default));
+
+        Assert.Equal(["ADDED", "DELETED"], history.Since(seen)!.Select(change => change.TypeFor(Everything)));
+    }
+
+    [Fact]
+    public async Task A_version_of_a_dropped_history_is_older_than_those_of_the_next()
+    {
+        await using var cluster = await RealCluster.StartAsync(1);
+        var node = new ClusterAccess((request, cancel) => cluster[0].AskAsync(request, cancel), TimeProvider.System, null, null);
+        var old = (await node.ReadAsync(default)).All(SecretKind.Instance);
+        for (var sweep = 0; sweep < KindHistory.IdleSweeps; sweep++) await node.Histories.SweepAsync();
+
+        var current = (await node.ReadAsync(default)).All(SecretKind.Instance);
+
+        Assert.NotSame(old.History, current.History);
+        Assert.True(current.History.Life.TryRead(old.Version, out var number));
+        Assert.InRange(number!.Value, 1UL, current.Number - 1);
+        Assert.Null(current.History.Since(number.Value));
+    }
+
+    [Fact]
     public async Task An_idle_history_releases_its_changes_and_renderings_and_objects_keep_their_versions()
     {
         await using var cluster = await RealCluster.StartAsync(1);
