@@ -48,6 +48,15 @@ static class NamespaceBounds
         return problem is null ? null : Statuses.Forbidden(kind, name.Name, problem);
     }
 
+    /// <summary>Whether a quota may count more after the write than before.</summary>
+    public static bool TakesQuota(JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster)
+    {
+        if (name.Namespace.Length == 0 || NamespaceUsage.LimitsOf(cluster.View, name.Namespace).Quotas is not [_, ..] quotas) return false;
+        if (kind is PodKind) return present is null || !JsonNode.DeepEquals(root["spec"], present["spec"]);
+        var request = RequestOf(root, present, kind, cluster.UsageOf(name.Namespace));
+        return quotas.Any(quota => quota.Hard.Keys.Any(limited => request.GetValueOrDefault(Usage.Canonical(limited)) > 0));
+    }
+
     /// <summary>A workload is accepted even if none of its pods will be, as in Kubernetes. Null if they may be.</summary>
     public static string? Warning(JsonObject root, ServedKind kind, string @namespace, ClusterIndex cluster) =>
         kind is WorkloadKind && NamespaceUsage.LimitsOf(cluster.View, @namespace) is { IsEmpty: false } limits
@@ -68,11 +77,16 @@ static class NamespaceBounds
 
     static string? JudgeObject(JsonObject root, JsonObject? present, ServedKind kind, NamespaceLimits limits, NamespaceUsage usage)
     {
-        var fields = FieldsOf(root, kind);
-        var request = usage.Of(kind.TableKind, kind.Resource, fields);
-        if (present is not null) request.Add(usage.Of(kind.TableKind, kind.Resource, FieldsOf(present, kind)), -1);
+        var request = RequestOf(root, present, kind, usage);
         if (request.Values.All(amount => amount <= 0)) return null;
-        return limits.WhyOutOfRange(kind.TableKind, fields) ?? limits.WhyExceeded(usage.Objects, request);
+        return limits.WhyOutOfRange(kind.TableKind, FieldsOf(root, kind)) ?? limits.WhyExceeded(usage.Objects, request);
+    }
+
+    /// <summary>What an object other than a pod takes beyond what it took before.</summary>
+    static ResourceList RequestOf(JsonObject root, JsonObject? present, ServedKind kind, NamespaceUsage usage)
+    {
+        var request = usage.Of(kind.TableKind, kind.Resource, FieldsOf(root, kind));
+        return present is null ? request : request.Add(usage.Of(kind.TableKind, kind.Resource, FieldsOf(present, kind)), -1);
     }
 
     static PodTemplate? TemplateOf(JsonObject root, ServedKind kind) =>

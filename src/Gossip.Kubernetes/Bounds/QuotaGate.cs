@@ -1,21 +1,20 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
-using Gossip.Core.Requests;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
-using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Bounds;
 
 /// <summary>
-/// Stores the writes to a namespace with a quota one at a time, each after a last check. Otherwise concurrent ones would all see the
-/// same room. Thread-safe.
+/// Stores the writes that a quota counts one at a time, each after a last check. Otherwise concurrent ones would all see the same room.
+/// Thread-safe.
 /// </summary>
 sealed class QuotaGate(ClusterAccess node)
 {
     readonly Lock gate = new();
-    readonly Dictionary<string, Task> lastWrites = new(StringComparer.Ordinal); // by namespace, while any is in progress
+    readonly Dictionary<(string Namespace, string Kind), Task> lastWrites = []; // while any is in progress
 
     /// <param name="wanted">The document that the request stores.</param>
     /// <param name="present">The object before; null for a new one.</param>
@@ -24,13 +23,12 @@ sealed class QuotaGate(ClusterAccess node)
     public async Task<Reply> StoreAsync(
         Request request, Submission write, JsonObject wanted, JsonObject? present, ClusterIndex cluster, CancellationToken ct)
     {
-        var @namespace = write.Name.Namespace;
-        var mayTakeMore = present is null || !write.OfStatus && write.Kind is PodKind or ServiceKind or PersistentVolumeClaimKind;
-        if (!mayTakeMore || @namespace.Length == 0 || NamespaceUsage.LimitsOf(cluster.View, @namespace).Quotas.IsEmpty)
-            return await node.AskAsync(request, ct);
+        var (kind, name) = (write.Kind, write.Name);
+        if (write.OfStatus || !NamespaceBounds.TakesQuota(wanted, present, kind, name, cluster)) return await node.AskAsync(request, ct);
 
+        var queue = (name.Namespace, name.Kind);
         Task<Reply> stored;
-        lock (gate) lastWrites[@namespace] = stored = StoreAfterAsync(lastWrites.GetValueOrDefault(@namespace, Task.CompletedTask));
+        lock (gate) lastWrites[queue] = stored = StoreAfterAsync(lastWrites.GetValueOrDefault(queue, Task.CompletedTask));
         _ = stored.ContinueWith(Forget, TaskScheduler.Default);
         return await stored.WaitAsync(ct);
 
@@ -38,7 +36,11 @@ sealed class QuotaGate(ClusterAccess node)
         {
             await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             ct.ThrowIfCancellationRequested();
-            var refused = NamespaceBounds.Refuse(wanted, present, write.Kind, write.Name, await node.LookAsync(ct));
+            await node.CatchUpAsync(kind, ct);
+            var now = await node.LookAsync(ct);
+            // An earlier write may have been of this very object, which must not count twice.
+            var current = now.Find(name) is { } held ? ManifestMapper.ToJson(held) : null;
+            var refused = NamespaceBounds.Refuse(wanted, current, kind, name, now);
             // The node stores it even if the client leaves, so the next write must wait for that.
             return refused is null ? await node.AskAsync(request, CancellationToken.None) : throw new RequestRejected(refused);
         }
@@ -46,7 +48,7 @@ sealed class QuotaGate(ClusterAccess node)
         void Forget(Task ended)
         {
             lock (gate)
-                if (lastWrites.GetValueOrDefault(@namespace) == ended) lastWrites.Remove(@namespace);
+                if (lastWrites.GetValueOrDefault(queue) == ended) lastWrites.Remove(queue);
         }
     }
 }

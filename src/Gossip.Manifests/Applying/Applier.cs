@@ -12,6 +12,10 @@ namespace Gossip.Formats.Applying;
 sealed class Applier(IObjectStore store, Action<string>? note = null)
 {
     const int QuietAttempts = 5;
+
+    /// <summary>Fewer objects are written strictly in order, so that the first ones get a quota or the last room.</summary>
+    const int MinBatch = 20;
+
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For an object of the same name to finish its deletion.</summary>
@@ -92,8 +96,8 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
             .Where(mounted => mounted.Claim.Length > 0);
     }
 
-    /// <summary>Neighbours of one kind form a batch, unless their order may matter, as for Services that take ports.</summary>
-    static List<List<PlannedChange>> BatchesOf(IEnumerable<PlannedChange> changes)
+    /// <summary>Many neighbours of one kind form a batch, unless their order matters, as for Services that take ports.</summary>
+    static IEnumerable<PlannedChange[]> BatchesOf(IEnumerable<PlannedChange> changes)
     {
         List<List<PlannedChange>> batches = [];
         foreach (var change in changes)
@@ -102,7 +106,7 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
             if (isIndependent && batches is [.., var last] && last[0].Name.Kind == change.Name.Kind) last.Add(change);
             else batches.Add([change]);
         }
-        return batches;
+        return batches.SelectMany(batch => batch.Chunk(batch.Count < MinBatch ? 1 : batch.Count));
     }
 
     async Task RemoveAsync(IEnumerable<PlannedChange> removals, Action<ObjectChange> report, CancellationToken cancel)

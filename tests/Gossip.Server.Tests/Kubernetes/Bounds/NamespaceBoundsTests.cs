@@ -59,16 +59,28 @@ public class NamespaceBoundsTests(TwoNodes nodes) : IAsyncLifetime
         await ForbiddenAsync("secrets", """{"metadata":{"name":"b"}}""", "requested: secrets=1, used: secrets=1");
     }
 
-    [Theory, InlineData("pods"), InlineData("secrets")]
-    public async Task Concurrent_creates_through_one_node_do_not_exceed_a_quota(string plural)
+    [Theory, InlineData("pods", "{}"), InlineData("secrets", "{}"), InlineData("secrets", """{"gossip.dev/consistency":"strong"}""")]
+    public async Task Concurrent_creates_through_one_node_do_not_exceed_a_quota(string plural, string annotations)
     {
         await WithAsync("resourcequotas", $$"""{"hard":{"{{plural}}":"3"} }""");
+        string Document(int i) =>
+            plural == "pods" ? Pod($"p{i}", "{}") : $$"""{"metadata":{"name":"s{{i}}","annotations":{{annotations}} } }""";
 
-        var responses = await Task.WhenAll(Enumerable.Range(0, 16).Select(i =>
-            served.PostAsync($"{core}/{plural}", plural == "pods" ? Pod($"p{i}", "{}") : $$"""{"metadata":{"name":"s{{i}}"} }""")));
+        var responses = await Task.WhenAll(Enumerable.Range(0, 16).Select(i => served.PostAsync($"{core}/{plural}", Document(i))));
 
         Assert.Equal(3, responses.Count(response => response.Code == HttpStatusCode.Created));
         Assert.Equal(13, responses.Count(response => response.Code == HttpStatusCode.Forbidden));
+    }
+
+    [Fact]
+    public async Task Concurrent_writes_of_one_object_count_once()
+    {
+        await WithAsync("resourcequotas", """{"hard":{"secrets":"1"}}""");
+
+        var responses = await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(_ => served.PostAsync($"{core}/secrets", """{"metadata":{"name":"a"}}""")));
+
+        Assert.Equal([HttpStatusCode.Created, .. Enumerable.Repeat(HttpStatusCode.Conflict, 7)], responses.Select(one => one.Code).Order());
     }
 
     [Theory]
