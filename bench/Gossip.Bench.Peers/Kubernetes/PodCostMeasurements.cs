@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Gossip.Bench.Peers.Kubernetes;
 
 /// <summary>What pods cost a Gossip cluster that nobody lists or watches.</summary>
@@ -40,8 +42,10 @@ static class PodCostMeasurements
         await Task.Delay(Cluster.WarmUp + Settling);
         var before = ResourceUse.MemoryOf(cluster.ProcessOf(nodes));
         await PlaceAsync(cluster, nodes - 1, pods);
-        await Task.Delay(Idle);
-        var added = ResourceUse.MemoryOf(cluster.ProcessOf(nodes)) - before;
+        // The least, because the pods repeat their warning every minute, which leaves garbage again.
+        var added = long.MaxValue;
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Idle; await Task.Delay(Settling))
+            added = Math.Min(added, ResourceUse.MemoryOf(cluster.ProcessOf(nodes)) - before);
         record($"Private memory for a pod on another node, among {pods:N0}", "kB", added / 1e3 / pods);
     }
 

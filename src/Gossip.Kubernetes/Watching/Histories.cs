@@ -10,6 +10,9 @@ namespace Gossip.Kubernetes.Watching;
 /// </summary>
 sealed class Histories(ClusterAccess node)
 {
+    /// <summary>In a burst, each watch keeps a thread of the pool busy, and each step of a write would wait for one.</summary>
+    const int MinThreadsWithWatches = 16;
+
     static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(1);
 
     static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(15);
@@ -51,6 +54,8 @@ sealed class Histories(ClusterAccess node)
             watchers++;
             if (isRunning) return;
             isRunning = true;
+            ThreadPool.GetMinThreads(out var workers, out var completionPorts);
+            if (workers < MinThreadsWithWatches) ThreadPool.SetMinThreads(MinThreadsWithWatches, completionPorts);
             _ = Task.Run(FollowAsync);
         }
     }

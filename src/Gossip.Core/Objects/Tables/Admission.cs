@@ -77,6 +77,9 @@ sealed class Admission
     /// <summary>What its node last reported. It stays in memory once it is read, so code for all pods uses the properties below.</summary>
     public AdmissionStatus Status => status ??= ReadStatus();
 
+    /// <summary>The same, for code that reads it once of every pod. It does not stay in memory.</summary>
+    internal AdmissionStatus PeekStatus() => status ?? ReadStatus();
+
     public PodPhase Phase => summary.Phase;
     public bool HasEnded => Phase is PodPhase.Succeeded or PodPhase.Failed;
     public bool IsReady => Has(StatusFlags.IsReady);
@@ -84,7 +87,7 @@ sealed class Admission
     public string Ip => !Has(StatusFlags.HasAddress) ? "" : status?.Ip ?? AdmissionCodec.ReadIp(StatusCell(Row));
 
     /// <inheritdoc cref="AdmissionStatus.Use"/>
-    internal Load? Use => Has(StatusFlags.HasUse) ? (status ?? ReadStatus()).Use : null;
+    internal Load? Use => Has(StatusFlags.HasUse) ? PeekStatus().Use : null;
 
     /// <summary>Whether its status has any of these.</summary>
     internal bool Has(StatusFlags any) => (summary.Flags & any) != 0;

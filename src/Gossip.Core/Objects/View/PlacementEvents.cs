@@ -27,10 +27,11 @@ sealed class PlacementEvents(Admission? before, Admission? after, PodName slot, 
             log.Note(about, uid, false, "Killing", $"Removed from {node}", at, node: node);
             return;
         }
+        var status = after.PeekStatus();
         if (after.IsDraining && before is not { IsDraining: true })
-            log.Note(about, uid, false, "Killing", PodEvents.Words($"Stopping on {node}", after.Status.Message), at, node: node);
+            log.Note(about, uid, false, "Killing", PodEvents.Words($"Stopping on {node}", status.Message), at, node: node);
         new PodEvents((warning, reason, message, times, container) =>
                 log.Note(about, uid, warning, reason, message, at, times, node, container))
-            .Compare(before?.Status, after.Status);
+            .Compare(before?.PeekStatus(), status);
     }
 }

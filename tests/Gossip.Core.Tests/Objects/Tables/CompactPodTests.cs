@@ -67,6 +67,15 @@ public class CompactPodTests
     }
 
     [Fact]
+    public void Peeking_at_a_status_does_not_keep_it()
+    {
+        var placement = Admission.Read(RowWith(AdmissionCodec.Write(AdmissionStatus.Admitted with { Reason = "Why" })))!;
+
+        Assert.Equal("Why", placement.PeekStatus().Reason);
+        Assert.NotSame(placement.PeekStatus(), placement.PeekStatus());
+    }
+
+    [Fact]
     public void A_status_with_any_damaged_byte_is_either_rejected_at_once_or_can_be_read_later()
     {
         var whole = AdmissionCodec.Write(AdmissionStatus.Admitted with { Ip = "10.1.2.3", Reason = "Why", Use = new Load(70, 1 << 20) });
