@@ -27,6 +27,7 @@ public sealed class WriteComparisonTests
     [Fact]
     public async Task Writes_to_the_objects_of_published_charts_differ_only_as_listed()
     {
+        FullRun.Require(FullRun.Costly);
         var objects =
             from chart in Directory.GetDirectories(ThirdPartyData.Charts.FindOrSkip()).Order(StringComparer.Ordinal)
             from file in Directory.GetFiles(chart, "*.yaml")
