@@ -12,10 +12,6 @@ namespace Gossip.Formats.Applying;
 sealed class Applier(IObjectStore store, Action<string>? note = null)
 {
     const int QuietAttempts = 5;
-
-    /// <summary>Fewer objects are written strictly in order, so that the first ones get a quota or the last room.</summary>
-    const int MinBatch = 20;
-
     static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For an object of the same name to finish its deletion.</summary>
@@ -106,7 +102,7 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
             if (isIndependent && batches is [.., var last] && last[0].Name.Kind == change.Name.Kind) last.Add(change);
             else batches.Add([change]);
         }
-        return batches.SelectMany(batch => batch.Chunk(batch.Count < MinBatch ? 1 : batch.Count));
+        return batches.SelectMany(Overlapping.BatchesOf);
     }
 
     async Task RemoveAsync(IEnumerable<PlannedChange> removals, Action<ObjectChange> report, CancellationToken cancel)

@@ -224,7 +224,8 @@ sealed class ChangePlan
         IObjectStore store, IEnumerable<ObjectName> names, CancellationToken cancel)
     {
         OrderedDictionary<ObjectName, JsonObject?> found = [];
-        await Overlapping.RunAsync(names, name => store.FindAsync(name, cancel), found.Add);
+        foreach (var batch in Overlapping.BatchesOf<ObjectName>([.. names]))
+            await Overlapping.RunAsync(batch, name => store.FindAsync(name, cancel), found.Add);
         return found;
     }
 

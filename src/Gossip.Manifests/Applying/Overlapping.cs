@@ -5,7 +5,10 @@ namespace Gossip.Formats.Applying;
 /// <summary>Runs several requests at a time, so that they share their waits for the disk and the network.</summary>
 static class Overlapping
 {
-    const int MaxAtOnce = 8;
+    const int MaxAtOnce = 8, Many = 20;
+
+    /// <summary>Many items form one batch. Each of a few is its own, because keeping their order costs little.</summary>
+    public static IEnumerable<T[]> BatchesOf<T>(IReadOnlyCollection<T> items) => items.Chunk(items.Count < Many ? 1 : items.Count);
 
     /// <summary>Starts the requests in order. After a failure it starts no more, finishes the rest, and throws the first failure.</summary>
     /// <param name="done">Gets the result of each request that succeeded, in order and one at a time.</param>

@@ -32,6 +32,10 @@ public sealed class OverlappingTests
         Assert.Equal([0, 1, 3, 4, 6, 7], reported);
     }
 
+    [Theory, InlineData(0, 0), InlineData(19, 19), InlineData(20, 1)]
+    public void Only_many_requests_overlap(int requests, int batches) =>
+        Assert.Equal(batches, Overlapping.BatchesOf(new int[requests]).Count());
+
     Task RunAsync() => Overlapping.RunAsync(Enumerable.Range(0, responses.Length), Start, (_, result) => reported.Add(result));
 
     Task<int> Start(int request)
