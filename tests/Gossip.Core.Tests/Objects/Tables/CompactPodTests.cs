@@ -99,7 +99,8 @@ public class CompactPodTests
         Cell[] cells =
         [
             .. written.Select((cell, i) => new Cell(
-                new string('é', 40 * i), new Dot(new WriterId(~cell.Writer), cell.Seq), ~cell.Generation, new Stamp(~cell.Seq), cell.Value)),
+                new string('é', 40 * i), new Dot(new WriterId(~cell.Writer), cell.Seq), ~cell.Generation,
+                new Stamp(~cell.Seq), cell.Value)),
         ];
 
         var row = new Row(new Uid(birth), RowKind.Summary, cells);
