@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Gossip.Simulation;
 
-/// <summary>An invariant of docs/internals/protocols was broken: which, by whom, when, and how to see it again.</summary>
+/// <summary>An invariant of internals/protocols was broken: which, by whom, when, and how to see it again.</summary>
 /// <param name="Rule">Its name there, such as <c>A1</c> or <c>R10</c>.</param>
 /// <param name="Node">The node it happened on, or empty when it is the whole cluster's.</param>
 /// <param name="At">Virtual time since the start.</param>

@@ -59,7 +59,7 @@ public sealed class ReleaseTests(Workshop workshop)
         return Executable(runtime);
     }
 
-    /// <summary>Each process unpacks them into private memory. docs/internals/storage.md says how to find what has grown.</summary>
+    /// <summary>Each process unpacks them into private memory. internals/storage.md says how to find what has grown.</summary>
     [Fact]
     public async Task The_executable_is_position_independent_and_its_type_tables_are_within_their_budget()
     {

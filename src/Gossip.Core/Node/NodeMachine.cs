@@ -75,7 +75,7 @@ sealed class NodeMachine
         var random = new RandomStream(StableHash.Mix(config.Seed, boot));
         addresses = new AddressIndexes(config.Card.Name);
 
-        // Each group builds its own parts from the groups above it, as in docs/internals/architecture.md.
+        // Each group builds its own parts from the groups above it, as in internals/architecture.md.
         membership = new MembershipParts(config, boot, random);
         tables = new TableParts(config, contents, random, shared, membership);
         objects = new ObjectParts(config, shared, membership, tables, addresses.All, addresses.Services.Complete);

@@ -5,7 +5,7 @@ namespace Gossip.Architecture.Docs;
 /// <summary>The newcomer's map names what is there.</summary>
 public sealed partial class ArchitecturePageTests
 {
-    const string Page = "docs/internals/architecture.md";
+    const string Page = "internals/architecture.md";
 
     [Fact]
     public void Every_type_that_the_page_names_is_declared_in_src()
@@ -34,6 +34,6 @@ public sealed partial class ArchitecturePageTests
     [GeneratedRegex(@"`(?<name>[A-Z][A-Za-z]+)`")]
     private static partial Regex Named();
 
-    [GeneratedRegex(@"`(?<path>(?:src|tests|docs|bench)/[\w./]+)`")]
+    [GeneratedRegex(@"`(?<path>(?:src|tests|docs|internals|bench)/[\w./]+)`")]
     private static partial Regex Paths();
 }

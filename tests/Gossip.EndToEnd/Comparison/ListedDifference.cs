@@ -2,7 +2,7 @@ using System.IO.Enumeration;
 
 namespace Gossip.EndToEnd.Comparison;
 
-/// <summary>One subject of a row in a table of the conformance page. It may have wildcards.</summary>
+/// <summary>One subject of a row in a table of internals/comparisons.md. It may have wildcards.</summary>
 sealed record ListedDifference(string[] Kinds, string Subject, string Outcome)
 {
     public bool Covers(Difference found) => Outcome == found.Outcome && (Kinds is ["All"] || Kinds.Contains(found.Kind))
@@ -13,7 +13,7 @@ sealed record ListedDifference(string[] Kinds, string Subject, string Outcome)
     {
         var folder = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(folder, "Gossip.sln"))) folder = Path.GetDirectoryName(folder)!;
-        var rows = File.ReadLines(Path.Combine(folder, "docs", "reference", "conformance.md"))
+        var rows = File.ReadLines(Path.Combine(folder, "internals", "comparisons.md"))
             .SkipWhile(line => !line.StartsWith(header, StringComparison.Ordinal)).Skip(2)
             .TakeWhile(line => line.StartsWith('|')).Select(line => line.Split('|', StringSplitOptions.TrimEntries));
         return [..

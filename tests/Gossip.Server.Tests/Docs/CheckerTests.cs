@@ -29,7 +29,7 @@ public sealed class CheckerTests
     [InlineData("[text](missing.md)", "no such file")]
     [InlineData("![image](missing.png)", "no such file")]
     [InlineData("[text][name]\n\n[name]: missing.md", "no such file")]
-    [InlineData("[text](internals/architecture.md#missing)", "no such heading")]
+    [InlineData("[text](../internals/architecture.md#missing)", "no such heading")]
     [InlineData("[text](#missing)", "no such heading")]
     [InlineData("| [text](#missing) |\n|---|\n| cell |", "no such heading")]
     [InlineData("[text](../..)", "outside the repository")]
@@ -43,7 +43,7 @@ public sealed class CheckerTests
 
     [Fact]
     public void Valid_links_pass() => Assert.Empty(Links.Problems(Sample(
-        "[a](#labels-taints-and-gossip-run) [b](internals/architecture.md#glossary) [c](../examples) ![d](guestbook.png) "
+        "[a](#labels-taints-and-gossip-run) [b](getting-started/concepts.md#words) [c](../examples) ![d](guestbook.png) "
         + "[e](https://example.com)")));
 
     static Page Sample(string markdown) => Page.Parse("docs/sample.md", $"# Labels, taints and `gossip run`\n\n{markdown}\n");

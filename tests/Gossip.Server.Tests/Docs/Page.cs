@@ -8,7 +8,7 @@ namespace Gossip.Docs.Tests;
 /// <param name="Name">The path from the repository's root, with forward slashes.</param>
 sealed record Page(string Name, MarkdownDocument Document)
 {
-    static readonly string[] Directories = ["bench", "docs", "examples", "packaging", "scripts", "src", "tests"];
+    static readonly string[] Directories = ["bench", "docs", "examples", "internals", "packaging", "scripts", "src", "tests"];
 
     static readonly MarkdownPipeline Pipeline =
         new MarkdownPipelineBuilder().UsePipeTables().UseAutoIdentifiers(AutoIdentifierOptions.GitHub).UsePreciseSourceLocation().Build();

@@ -7,9 +7,9 @@ static class Manual
 {
     public static string Repository { get; } = FindRepository();
 
-    /// <summary>Compares the text between a page's markers with the keys. With GOSSIP_WRITE_DOCS=1 it is rewritten first.</summary>
+    /// <summary>Compares a table of reference/keys.md with the keys. With GOSSIP_WRITE_DOCS=1 it is rewritten first.</summary>
     /// <param name="marker">The page has <c>&lt;!-- MARKER --&gt;</c> and <c>&lt;!-- /MARKER --&gt;</c>, each on its own line.</param>
-    public static void AssertTable(string page, string marker, IEnumerable<KeySupport> keys)
+    public static void AssertTable(string marker, IEnumerable<KeySupport> keys)
     {
         var table = new StringBuilder("| Key | Support | Note |\n|---|---|---|\n");
         foreach (var row in keys.GroupBy(key => (key.Support, key.Note)).OrderBy(row => row.Key.Support))
@@ -17,12 +17,12 @@ static class Manual
             var names = string.Join(", ", row.Select(key => $"`{key.Key}`"));
             table.Append($"| {names} | {row.Key.Support} | {row.Key.Note.Replace("|", "\\|")} |\n");
         }
-        AssertSection(page, marker, table.ToString());
+        AssertSection("reference/keys.md", marker, table.ToString());
     }
 
     public static void AssertSection(string page, string marker, string expected)
     {
-        var path = Path.Combine(Repository, "docs", "guides", page);
+        var path = Path.Combine(Repository, "docs", page);
         lock (Repository)
         {
             var text = File.ReadAllText(path).ReplaceLineEndings("\n");

@@ -15,7 +15,7 @@ namespace Gossip.Core.Sleep;
 
 /// <summary>
 /// Reconciles each sleeper when it is due. Every node reports its <see cref="LocalUse"/> and may wake a workload. Only the workload's
-/// ring owner takes the other <see cref="SleepDecisions"/>. See docs/internals/protocols/sleep.md.
+/// ring owner takes the other <see cref="SleepDecisions"/>. See internals/protocols/sleep.md.
 /// </summary>
 /// <remarks>
 /// Inputs: <see cref="TrafficSampled"/>, <see cref="WakeService"/>, <see cref="EvictSleepers"/>, the tables, and a timer that stops while

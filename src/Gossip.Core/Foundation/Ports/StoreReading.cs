@@ -24,7 +24,7 @@ readonly record struct StoreFiles(byte[]? Snapshot, byte[]? Log, StoreCard? Card
 /// <summary>
 /// What is left of a store's files. It tells what a crash may leave from what it may not: only the end of the log may be torn,
 /// and only where nothing later proves that it had been synced. Everything else that is not as it was written is damage.
-/// docs/internals/storage.md has it as a table.
+/// internals/storage.md has it as a table.
 /// </summary>
 /// <remarks>
 /// The order of writing that it relies on: the card, then the first log, then the card that says so; the snapshot of generation g

@@ -6,7 +6,7 @@ using Gossip.Kubernetes.Tests.Fakes;
 namespace Gossip.Kubernetes.Tests.Clients;
 
 /// <summary>
-/// What each version of kubectl does with the API. The outcome ends docs/reference/conformance.md: when it changes, run this test with
+/// What each version of kubectl does with the API. The outcome ends internals/comparisons.md: when it changes, run this test with
 /// GOSSIP_WRITE_DOCS=1 and look at what became of it.
 /// </summary>
 [SystemTest]
@@ -14,7 +14,7 @@ public class ConformanceTests
 {
     static readonly string[] Versions = ["1.20", "1.27", "1.32", "1.35"];
 
-    static string Page => Path.Combine(Root(), "docs", "reference", "conformance.md");
+    static string Page => Path.Combine(Root(), "internals", "comparisons.md");
 
     [Fact]
     public async Task The_kubectl_of_the_served_version_fails_only_where_the_table_says()
@@ -54,7 +54,7 @@ public class ConformanceTests
         var failed = string.Join('\n', outcomes.SelectMany(outcome => outcome).Where(one => one is { Length: > 0 }));
         TestContext.Current.TestOutputHelper?.WriteLine(failed);
         Assert.True(
-            await File.ReadAllTextAsync(Page) == table.ToString(), $"conformance.md says something else. What failed:\n{failed}");
+            await File.ReadAllTextAsync(Page) == table.ToString(), $"comparisons.md says something else. What failed:\n{failed}");
     }
 
     /// <summary>For each behaviour nothing, or what went wrong; null when this version has no such verb.</summary>

@@ -2,11 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Gossip.Kubernetes.Tests.Metrics;
 
-/// <summary>The section on metrics in docs/guides/monitoring.md.</summary>
+/// <summary>The page docs/reference/metrics.md.</summary>
 static partial class MetricsManual
 {
-    static readonly string Text = File.ReadAllText(Path.Combine(Root(), "docs", "guides", "monitoring.md")).ReplaceLineEndings("\n")
-        .Split("\n## ").Single(section => section.StartsWith("Metrics\n", StringComparison.Ordinal));
+    static readonly string Text = File.ReadAllText(Path.Combine(Root(), "docs", "reference", "metrics.md")).ReplaceLineEndings("\n");
 
     /// <summary>The metrics that its tables list, with braces expanded as a shell does.</summary>
     public static IEnumerable<string> Names => Text.Split('\n').Where(line => line.StartsWith('|'))
@@ -14,7 +13,7 @@ static partial class MetricsManual
 
     /// <summary>The first block of code in a language below a heading.</summary>
     public static string Block(string heading, string language) =>
-        Text.Split($"\n### {heading}\n")[1].Split($"```{language}\n")[1].Split("```")[0];
+        Text.Split($"\n## {heading}\n")[1].Split($"```{language}\n")[1].Split("```")[0];
 
     static IEnumerable<string> Expand(string names) => names.Split(['{', '}'], 3) is [var head, var choices, var tail]
         ? choices.Split(',').SelectMany(choice => Expand(head + choice + tail))

@@ -12,12 +12,12 @@ public sealed class ScoreKeysTests
         var rows = ComponentReport.AllOf([], new()).Select(each => $"| `{each.Name}` | {each.Description} | "
             + $"{string.Join(", ", each.Inputs.Select(Input))} | {string.Join(", ", each.Outputs.Select(Output))} |\n");
 
-        Manual.AssertTable("components.md", "score-keys", ScoreKeys.Schema.Keys);
-        Manual.AssertTable("components.md", "component-keys", ComponentKeys.Schema.Keys);
+        Manual.AssertTable("score-keys", ScoreKeys.Schema.Keys);
+        Manual.AssertTable("component-keys", ComponentKeys.Schema.Keys);
         Manual.AssertSection(
-            "components.md", "built-in", $"| Type | Provides | Inputs | Outputs |\n|---|---|---|---|\n{string.Concat(rows)}");
-        Manual.AssertSection("components.md", "example", $"```yaml\n{Example("score.yaml")}```\n");
-        Manual.AssertSection("components.md", "component", $"```yaml\n{Example("own-component/component.yaml")}```\n");
+            "guides/components.md", "built-in", $"| Type | Provides | Inputs | Outputs |\n|---|---|---|---|\n{string.Concat(rows)}");
+        Manual.AssertSection("guides/components.md", "example", $"```yaml\n{Example("score.yaml")}```\n");
+        Manual.AssertSection("guides/components.md", "component", $"```yaml\n{Example("own-component/component.yaml")}```\n");
 
         static string Input(InputReport input) => input.Required ? $"**{input.Name}**"
             : Scope.TextOf(input.Default) is { Length: > 0 } value && !value.Contains('$') ? $"{input.Name} (`{value}`)" : input.Name;

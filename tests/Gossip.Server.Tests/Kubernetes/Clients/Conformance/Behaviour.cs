@@ -5,7 +5,7 @@ using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.Kubernetes.Tests.Clients.Conformance;
 
-/// <summary>A row of docs/reference/conformance.md.</summary>
+/// <summary>A row of internals/comparisons.md.</summary>
 /// <param name="Does">What kubectl is to do.</param>
 /// <param name="Says">What a right answer contains, as a regular expression.</param>
 sealed record Behaviour(string Does, string Command, string Says, string? Input = null)
