@@ -8,14 +8,16 @@ static class Manual
     public static string Repository { get; } = FindRepository();
 
     /// <summary>Compares a table of reference/keys.md with the keys. With GOSSIP_WRITE_DOCS=1 it is rewritten first.</summary>
+    /// <param name="guide">The page whose headings the notes link to.</param>
     /// <param name="marker">The page has <c>&lt;!-- MARKER --&gt;</c> and <c>&lt;!-- /MARKER --&gt;</c>, each on its own line.</param>
-    public static void AssertTable(string marker, IEnumerable<KeySupport> keys)
+    public static void AssertTable(string guide, string marker, IEnumerable<KeySupport> keys)
     {
         var table = new StringBuilder("| Key | Support | Note |\n|---|---|---|\n");
         foreach (var row in keys.GroupBy(key => (key.Support, key.Note)).OrderBy(row => row.Key.Support))
         {
             var names = string.Join(", ", row.Select(key => $"`{key.Key}`"));
-            table.Append($"| {names} | {row.Key.Support} | {row.Key.Note.Replace("|", "\\|")} |\n");
+            var note = row.Key.Note.Replace("|", "\\|").Replace("](#", $"](../guides/{guide}#");
+            table.Append($"| {names} | {row.Key.Support} | {note} |\n");
         }
         AssertSection("reference/keys.md", marker, table.ToString());
     }

@@ -188,7 +188,7 @@ public class ComposeDiagnosticsTests
     [Theory]
     [InlineData("project-keys", "")]
     [InlineData("service-keys", "services.")]
-    public void The_manual_lists_every_key(string marker, string prefix) => Manual.AssertTable(marker,
+    public void The_manual_lists_every_key(string marker, string prefix) => Manual.AssertTable("compose.md", marker,
         from key in ComposeKeys.All
         where key.Path.StartsWith("services.") == prefix.Length > 0
         select new KeySupport(key.Path[prefix.Length..], key.Support, char.ToUpperInvariant(key.Note[0]) + key.Note[1..]));

@@ -12,8 +12,8 @@ public sealed class ScoreKeysTests
         var rows = ComponentReport.AllOf([], new()).Select(each => $"| `{each.Name}` | {each.Description} | "
             + $"{string.Join(", ", each.Inputs.Select(Input))} | {string.Join(", ", each.Outputs.Select(Output))} |\n");
 
-        Manual.AssertTable("score-keys", ScoreKeys.Schema.Keys);
-        Manual.AssertTable("component-keys", ComponentKeys.Schema.Keys);
+        Manual.AssertTable("components.md", "score-keys", ScoreKeys.Schema.Keys);
+        Manual.AssertTable("components.md", "component-keys", ComponentKeys.Schema.Keys);
         Manual.AssertSection(
             "guides/components.md", "built-in", $"| Type | Provides | Inputs | Outputs |\n|---|---|---|---|\n{string.Concat(rows)}");
         Manual.AssertSection("guides/components.md", "example", $"```yaml\n{Example("score.yaml")}```\n");

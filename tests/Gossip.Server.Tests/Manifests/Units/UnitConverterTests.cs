@@ -308,7 +308,7 @@ public sealed class UnitConverterTests
         Assert.NotNull(Convert(("a@.service", Minimal + "[Install]\nDefaultInstance=x"))["Deployment", "a-at-x"]);
 
     [Fact]
-    public void The_manual_lists_every_key() => Manual.AssertTable("keys", UnitKeys.All);
+    public void The_manual_lists_every_key() => Manual.AssertTable("units.md", "keys", UnitKeys.All);
 
     [Fact]
     public void The_example_converts_without_a_warning()
