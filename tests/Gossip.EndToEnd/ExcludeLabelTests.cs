@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd;
 
 /// <summary>Two volumes that Velero's label excludes: one by its claim, and one by its namespace.</summary>
 [SystemTest]
+[Costly("DrainTests")]
 public sealed class ExcludeLabelTests
 {
     const string Manifests = """

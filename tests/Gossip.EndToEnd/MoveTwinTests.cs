@@ -6,6 +6,7 @@ namespace Gossip.EndToEnd;
 
 /// <summary>The same workload goes through <c>kubectl rollout restart</c> and through <c>gossip drain</c>, under calls.</summary>
 [SystemTest]
+[Costly("The simulated MoveTwinTests")]
 public sealed class MoveTwinTests
 {
     const string Pods = "api/v1/namespaces/default/pods";

@@ -6,6 +6,7 @@ namespace Gossip.EndToEnd;
 
 /// <summary>Two applications on one node, each with a ConfigMap and a volume.</summary>
 [SystemTest]
+[Costly("RestoreVerbTests")]
 public sealed class PartialRestoreTests
 {
     LocalCluster cluster = null!;

@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Tests.Api;
 namespace Gossip.EndToEnd;
 
 [SystemTest]
+[Costly("The simulated RebalanceTests")]
 public sealed class RebalanceTests
 {
     const string Deployments = "apis/apps/v1/namespaces/default/deployments", Pods = "api/v1/namespaces/default/pods";

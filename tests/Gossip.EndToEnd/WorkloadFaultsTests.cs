@@ -10,6 +10,7 @@ namespace Gossip.EndToEnd;
 /// ran, and not what any node says.
 /// </summary>
 [SystemTest]
+[Costly("WorkloadsTests, and the simulated RolloutTests")]
 public sealed class WorkloadFaultsTests
 {
     [Fact]

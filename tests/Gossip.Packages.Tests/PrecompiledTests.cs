@@ -66,9 +66,9 @@ public sealed class PrecompiledTests(Workshop workshop)
     [InlineData("FirstPatchApp", "<RuntimeFrameworkVersion>11.0.0</RuntimeFrameworkVersion>")]
     [InlineData("TrimmedApp", "<PublishTrimmed>true</PublishTrimmed>")]
     [InlineData("ReadyToRunApp", "<PublishReadyToRun>true</PublishReadyToRun>")]
+    [Costly("The apps that load the precompiled packages")]
     public async Task Every_feature_runs_however_the_app_is_published(string name, string property)
     {
-        FullRun.Require(FullRun.Costly);
         var app = await workshop.NewAppAsync("worker", name, Readme.ConsoleProgram, property);
         await Tour.AddToAsync(app);
         var published = await workshop.PublishAsync(app, ReleaseTests.Runtime);

@@ -6,6 +6,7 @@ namespace Gossip.EndToEnd.Comparison;
 
 /// <summary>Webhooks and public policies on a real kube-apiserver and on a node. They must get the same objects, and agree.</summary>
 [SystemTest]
+[Costly("AdmissionViewTests")]
 public sealed class AdmissionComparisonTests(AdmissionComparisonTests.Servers servers) : IClassFixture<AdmissionComparisonTests.Servers>
 {
     [Fact]
@@ -28,7 +29,6 @@ public sealed class AdmissionComparisonTests(AdmissionComparisonTests.Servers se
     [Fact]
     public async Task The_policies_of_Kubescape_and_Kyverno_give_the_same_verdicts()
     {
-        FullRun.Require(FullRun.Costly);
         var policies = PublicPolicies.Read(ThirdPartyData.Policies.FindOrSkip());
         var comparison = new PolicyComparison((await servers.StartAsync()).Twins);
 

@@ -8,6 +8,7 @@ namespace Gossip.EndToEnd.Comparison;
 
 /// <summary>The same definitions, policies and objects go to a real kube-apiserver and to a node. The responses must be the same.</summary>
 [SystemTest]
+[Costly("CelSpecTests")]
 public sealed partial class CelComparisonTests
 {
     readonly List<string> differences = [];

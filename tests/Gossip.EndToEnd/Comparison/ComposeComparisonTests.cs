@@ -32,9 +32,9 @@ public sealed class ComposeComparisonTests
         CompareAsync(Environment.GetEnvironmentVariable("GOSSIP_PROJECTS")?.Split(',') ?? Sample);
 
     [Fact]
+    [Costly("One project of each file")]
     public Task The_same_holds_for_all_other_projects()
     {
-        FullRun.Require(FullRun.Costly);
         return CompareAsync([.. ComposeProject.ReadAll().Select(project => project.Name).Except(Sample)]);
     }
 

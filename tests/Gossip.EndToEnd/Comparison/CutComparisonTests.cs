@@ -53,9 +53,9 @@ public sealed class CutComparisonTests
 
     /// <summary>It has only one node, so a replacement is a new pod that stays Pending.</summary>
     [Fact]
+    [Costly("Gossip's half of the comparison")]
     public async Task Kubernetes_replaces_the_same()
     {
-        FullRun.Require(FullRun.Costly);
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
         await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var registry = await FakeRegistry.StartAsync();

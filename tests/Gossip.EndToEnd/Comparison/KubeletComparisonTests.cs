@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd.Comparison;
 
 /// <summary>The same pods on the kubelet with containerd, and on the OCI runtime.</summary>
 [SystemTest]
+[Costly("PodLifeTests and the runtime contracts")]
 public sealed class KubeletComparisonTests
 {
     static readonly Dictionary<string, string> Contexts = new()

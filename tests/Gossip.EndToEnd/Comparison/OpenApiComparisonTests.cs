@@ -10,6 +10,7 @@ namespace Gossip.EndToEnd.Comparison;
 
 /// <summary>The OpenAPI documents of a real kube-apiserver and of a node. Ours may also have newer fields and former names.</summary>
 [SystemTest]
+[Costly("ApiComparisonTests")]
 public sealed class OpenApiComparisonTests
 {
     const string Json = "application/json", Protobuf = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";

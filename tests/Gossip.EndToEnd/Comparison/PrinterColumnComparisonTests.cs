@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd.Comparison;
 
 /// <summary>The same printer columns on a real kube-apiserver and on a node.</summary>
 [SystemTest]
+[Costly("ApiComparisonTests")]
 public sealed class PrinterColumnComparisonTests
 {
     const string Thing = """

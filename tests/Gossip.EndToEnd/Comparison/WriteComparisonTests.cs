@@ -9,6 +9,7 @@ namespace Gossip.EndToEnd.Comparison;
 /// The same sequences of writes to a real kube-apiserver and, in turn, to three nodes. The conformance page must list what differs.
 /// </summary>
 [SystemTest]
+[Costly("ApiComparisonTests")]
 public sealed class WriteComparisonTests
 {
     [Fact]
@@ -27,7 +28,6 @@ public sealed class WriteComparisonTests
     [Fact]
     public async Task Writes_to_the_objects_of_published_charts_differ_only_as_listed()
     {
-        FullRun.Require(FullRun.Costly);
         var objects =
             from chart in Directory.GetDirectories(ThirdPartyData.Charts.FindOrSkip()).Order(StringComparer.Ordinal)
             from file in Directory.GetFiles(chart, "*.yaml")

@@ -14,6 +14,7 @@ namespace Gossip.EndToEnd.Compatibility;
 /// until it succeeds.
 /// </remarks>
 [SystemTest]
+[Costly("BehaviourTests, StoredClusterTests")]
 public sealed class CommandValuesTests
 {
     /// <summary>Sentences for people, which may be reworded.</summary>

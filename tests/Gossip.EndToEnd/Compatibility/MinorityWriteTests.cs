@@ -8,6 +8,7 @@ namespace Gossip.EndToEnd.Compatibility;
 /// A node of this build is the minority, and two of the last release are the majority. The sides run in turn, so neither hears the other.
 /// </summary>
 [SystemTest]
+[Costly("RandomCutWriteTests")]
 public sealed class MinorityWriteTests : IDisposable
 {
     const string Maps = "api/v1/namespaces/default/configmaps", Deployments = "apis/apps/v1/namespaces/default/deployments";

@@ -8,6 +8,7 @@ namespace Gossip.EndToEnd.Compatibility;
 /// <remarks>It runs alone, because a starved node is declared dead, and its pods rightly start again.</remarks>
 [SystemTest]
 [Collection(nameof(UpgradeDuringRolloutTests))]
+[Costly("RollingUpgradeTests, UpgradedPodTests")]
 public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
 {
     const int Nodes = 3, MaxMixedRollouts = 12;

@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Backups with restic, and restores after every machine is lost.</summary>
 [SystemTest]
+[Costly("BackupScheduleTests, ReplicatedRestoreTests")]
 public sealed class BackupTests
 {
     const string Options = $"--repository {BackupTools.Repository} --password-file password --env-file credentials";

@@ -43,7 +43,7 @@ public sealed class ComposeDataTests
     [Theory, InlineData("oci"), InlineData("docker"), InlineData("podman")]
     public async Task Files_are_copied_once_and_outlive_a_restart_and_a_new_version(string runtime)
     {
-        if (runtime == "podman") FullRun.Require(FullRun.Costly);
+        if (runtime != "oci") FullRun.Require(FullRun.Costly);
         var obstacle = Link.Obstacle ?? DockerEngine.Obstacle ?? PodmanEngine.CurrentObstacle;
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
         await using var link = await Link.CreateAsync(1);
@@ -146,6 +146,7 @@ public sealed class ComposeDataTests
 
     /// <summary>No image can be pulled on these machines, and the node runs none, so nothing of those applications ever starts.</summary>
     [Fact]
+    [Costly("ComposeMappingTests")]
     public async Task Published_applications_apply_unmodified_and_again_without_a_change()
     {
         var files = Directory.GetFiles(ThirdPartyData.Apps.FindOrSkip(), "compose.yaml", SearchOption.AllDirectories);
@@ -164,6 +165,7 @@ public sealed class ComposeDataTests
 
     /// <summary>The corpus has no sources, so a script stands in for the builder. Eight files lack a password file.</summary>
     [Fact]
+    [Costly("ComposeMappingTests")]
     public async Task The_complete_files_of_the_Compose_corpus_apply_unless_they_need_WebAssembly()
     {
         var files = Directory.GetFiles(

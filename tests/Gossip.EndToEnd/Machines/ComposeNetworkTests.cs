@@ -4,6 +4,7 @@ namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Names, addresses and ports of Compose services on three machines: with the OCI runtime, Docker and Podman.</summary>
 [SystemTest]
+[Costly("ComposeComparisonTests, ComposeOverMachinesTests")]
 public sealed class ComposeNetworkTests
 {
     static readonly int[] Apps = [1, 2, 3];

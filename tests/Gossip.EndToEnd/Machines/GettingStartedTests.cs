@@ -27,9 +27,9 @@ public sealed class GettingStartedTests
     public GettingStartedTests() => Assert.SkipWhen(BaseImages.Obstacle is not null, BaseImages.Obstacle ?? "");
 
     [Fact]
+    [Costly("The same with a pushed image")]
     public Task A_NET_project_is_served_by_three_machines_and_survives_the_first() => OnThreeMachinesAsync(async (link, machines) =>
     {
-        FullRun.Require(FullRun.Costly);
         var (first, second) = (machines[0], machines[1]);
         await first.OkAsync($"{BaseImages.AspNet}\n{ServeBaseImage}");
 

@@ -6,12 +6,12 @@ namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Kubernetes' guestbook example as it is, over three machines, each with a node and a Docker Engine of its own.</summary>
 [SystemTest]
+[Costly("GuestbookTests, ComposeOverMachinesTests")]
 public sealed class GuestbookOverMachinesTests
 {
     [Fact]
     public async Task A_message_entered_at_one_node_is_read_at_the_others_also_after_the_masters_machine_died()
     {
-        FullRun.Require(FullRun.Costly);
         var obstacle = Link.Obstacle ?? DockerEngine.Obstacle ?? Guestbook.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent)
             ?? Chromium.Obstacle ?? ((await Command.RunAsync("which", "helm-3")).ExitCode == 0 ? null : "needs helm-3: see .ci/clients");
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");

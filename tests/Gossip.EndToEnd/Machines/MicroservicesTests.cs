@@ -5,6 +5,7 @@ namespace Gossip.EndToEnd.Machines;
 /// Each answers with its name and with the answers of those that it calls.
 /// </summary>
 [SystemTest]
+[Costly("GuestbookTests, ServicesTests")]
 public sealed class MicroservicesTests
 {
     sealed record Part(int Port, params string[] Calls);

@@ -6,6 +6,7 @@ namespace Gossip.EndToEnd.Machines;
 
 /// <summary>The dashboard's Drain in a real browser. Its machine runs no pod, since a new address aborts its requests.</summary>
 [SystemTest]
+[Costly("DrainTests")]
 public sealed class PageDrainTests
 {
     const string Server = "http://127.0.0.1:8080";

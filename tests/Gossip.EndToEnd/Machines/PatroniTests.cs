@@ -7,6 +7,7 @@ namespace Gossip.EndToEnd.Machines;
 /// own pods, and watches both, each through the API of its own node.
 /// </summary>
 [SystemTest]
+[Costly("LeaderElectionTests")]
 public sealed class PatroniTests
 {
     const string Patroni = "/usr/bin/patroni", Pods = "api/v1/namespaces/default/pods";

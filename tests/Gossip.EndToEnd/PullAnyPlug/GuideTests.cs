@@ -4,6 +4,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 
 /// <summary>What docs/guides/pull-any-plug.md promises.</summary>
 [SystemTest]
+[Costly("ReplicatedVolumeTests, VolumeOperationTests")]
 public sealed class GuideTests
 {
     const string Address = "10.0.2.200";
@@ -13,7 +14,6 @@ public sealed class GuideTests
     [Fact]
     public async Task A_client_at_one_address_keeps_committing_while_each_machine_is_unplugged_in_turn()
     {
-        FullRun.Require(FullRun.Costly);
         await using var shop = await Shop.StartAsync();
         await shop.GossipAsync("address", "add", Address);
         await shop.DeployAsync();
@@ -42,7 +42,6 @@ public sealed class GuideTests
     [Fact]
     public async Task A_local_volume_becomes_replicated_and_then_moves_grows_and_is_promoted_only_on_request()
     {
-        FullRun.Require(FullRun.Costly);
         await using var shop = await Shop.StartAsync();
         await shop.DeployAsync("{}");
         await using var client = await OrderClient.StartAsync(shop, [.. shop.Machines.Select(machine => machine.Address)]);

@@ -2,6 +2,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 
 /// <summary>PostgreSQL on a replicated volume, with a client that knows only the floating address.</summary>
 [SystemTest]
+[Costly("ReplicatedVolumeTests, VolumeOperationTests")]
 public sealed class HandoverTests
 {
     const string Floating = "10.0.2.150";

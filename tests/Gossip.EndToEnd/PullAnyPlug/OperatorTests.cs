@@ -9,6 +9,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 /// GOSSIP_VOLUME_SEED give a longer run.
 /// </summary>
 [SystemTest]
+[Costly("ReplicatedVolumeTests, RandomOperationTests")]
 public sealed class OperatorTests(ITestOutputHelper output)
 {
     static readonly string[] Few = ["back up", "drain", "restore", "replace a machine"];
@@ -16,7 +17,6 @@ public sealed class OperatorTests(ITestOutputHelper output)
     [Fact]
     public async Task No_acknowledged_row_is_lost_and_the_status_tells_of_every_danger()
     {
-        FullRun.Require(FullRun.Costly);
         Assert.SkipWhen((Shop.Obstacle ?? BackupTools.Obstacle) is not null, Shop.Obstacle ?? BackupTools.Obstacle ?? "");
         var random = new Random(Setting("GOSSIP_VOLUME_SEED") ?? 1);
         await using var shop = await Shop.StartAsync();

@@ -2,6 +2,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 
 /// <summary>A replicated volume whose copies outlive its claim.</summary>
 [SystemTest]
+[Costly("VolumeOperationTests")]
 public sealed class RetainedVolumeTests
 {
     const string Manifests = """

@@ -3,6 +3,7 @@ using Gossip.EndToEnd.Machines;
 namespace Gossip.EndToEnd.PullAnyPlug;
 
 [SystemTest]
+[Costly("SleepingServicesTests, SleepTwinTests")]
 public sealed class SleepingDatabaseTests
 {
     [Fact]

@@ -4,6 +4,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 
 /// <summary>Two copies of an app with PostgreSQL, of which one sleeps. GOSSIP_SLEEP_STEPS gives a longer run.</summary>
 [SystemTest]
+[Costly("SleepTwinTests")]
 public sealed class SleepingTwinTests
 {
     static readonly string[] Projects = ["twin", "sleeper"];
@@ -39,7 +40,6 @@ public sealed class SleepingTwinTests
     [Fact]
     public async Task The_sleeper_serves_with_the_same_data_whenever_its_twin_does()
     {
-        FullRun.Require(FullRun.Costly);
         Assert.SkipWhen(Shop.Obstacle is not null, Shop.Obstacle ?? "");
         var steps = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_SLEEP_STEPS") ?? "2", CultureInfo.InvariantCulture);
         await using var shop = await Shop.StartAsync();

@@ -2,6 +2,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 
 /// <summary>Whatever happens to a spare copy, the database's file system sees no error and stays mounted.</summary>
 [SystemTest]
+[Costly("ReplicatedVolumeTests, VolumeOperationTests")]
 public sealed class SpareCopyTests
 {
     [Fact]

@@ -2,6 +2,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 
 /// <summary>A volume that the last release made and mounted, while its nodes are upgraded one by one.</summary>
 [SystemTest]
+[Costly("RollingUpgradeTests, ReplicatedVolumeTests")]
 public sealed class VolumeUpgradeTests
 {
     [Fact]

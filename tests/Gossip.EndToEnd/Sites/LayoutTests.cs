@@ -19,7 +19,7 @@ public sealed class LayoutTests
     [InlineData(LayoutKind.Ipv6Only, Encrypted)]
     public async Task Pods_Services_the_Ingress_logs_exec_images_and_volumes_work(LayoutKind kind, string paths)
     {
-        if (kind is not (LayoutKind.SymmetricNat or LayoutKind.SmallMtu)) FullRun.Require(FullRun.Layouts);
+        if (kind is not LayoutKind.SymmetricNat) FullRun.Require(FullRun.Layouts);
         await using var layout = await Layout.CreateAsync(kind);
         var cluster = new SiteCluster(layout);
 

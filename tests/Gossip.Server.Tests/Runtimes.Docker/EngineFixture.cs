@@ -57,5 +57,5 @@ public sealed class ContainerdStoreFixture() : EngineFixture(
 public sealed class PodmanFixture()
     : EngineFixture(FullRun.Obstacle(FullRun.SecondVersion) ?? PodmanEngine.Obstacle, machine => new PodmanEngine(machine));
 
-public sealed class CurrentPodmanFixture()
-    : EngineFixture(PodmanEngine.CurrentObstacle, machine => new PodmanEngine(machine) { IsCurrent = true });
+public sealed class CurrentPodmanFixture() : EngineFixture(
+    FullRun.Obstacle(FullRun.SecondVersion) ?? PodmanEngine.CurrentObstacle, machine => new PodmanEngine(machine) { IsCurrent = true });

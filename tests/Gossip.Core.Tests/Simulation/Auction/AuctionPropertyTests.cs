@@ -71,6 +71,7 @@ public class AuctionPropertyTests
     /// need a second round.
     /// </summary>
     [Property(Arbitrary = [typeof(Clusters)], MaxTest = Few, Replay = Cases)]
+    [Costly("AuctionCostTests")]
     public void A6_what_it_takes_to_place_a_pod_does_not_grow_with_the_cluster(AnyCluster cluster)
     {
         foreach (var (nodes, width) in new[] { (8, 4), (32, 5) })

@@ -33,9 +33,9 @@ public sealed class PlatformTests(Servers servers)
 
     /// <summary>Some environments give a replica only a link-local address.</summary>
     [Fact]
+    [Costly("Container Apps, SeedTests, OverlappedStartTests")]
     public async Task Replicas_that_cannot_reach_each_other_start_no_second_singleton()
     {
-        FullRun.Require(FullRun.Costly);
         await using var platform = await CreateAsync(2, Container, Temporary, await TableAsync());
         foreach (var machine in platform.Machines)
             await machine.RunAsync("sh", "-ec", "ip address flush dev eth0; ip address add 169.254.1.240/24 dev eth0");
@@ -51,9 +51,9 @@ public sealed class PlatformTests(Servers servers)
 
     /// <summary>An instance has neither its private address nor a fixed port, and a swap starts the new one on the same worker.</summary>
     [Fact]
+    [Costly("Container Apps, SeedTests, OverlappedStartTests")]
     public async Task App_Service_swaps_slots()
     {
-        FullRun.Require(FullRun.Costly);
         await using var platform = await CreateAsync(2, "WEBSITE_INSTANCE_ID=1", Temporary, await TableAsync());
         foreach (var (index, machine) in platform.Machines.Index())
         {
@@ -77,9 +77,9 @@ public sealed class PlatformTests(Servers servers)
 
     /// <summary>A task has a link-local interface before its own, and tasks are replaced one at a time.</summary>
     [Fact]
+    [Costly("Container Apps, SeedTests, OverlappedStartTests")]
     public async Task ECS_replaces_its_tasks()
     {
-        FullRun.Require(FullRun.Costly);
         await using var platform = await CreateAsync(6, Container, Temporary, await TableAsync());
         foreach (var machine in platform.Machines)
         {
@@ -101,9 +101,9 @@ public sealed class PlatformTests(Servers servers)
 
     /// <summary>Machines share only IPv6, are listed once they run, and are restarted on their volumes with SIGINT.</summary>
     [Fact]
+    [Costly("Container Apps, SeedTests, OverlappedStartTests")]
     public async Task Fly_restarts_its_machines_on_their_volumes()
     {
-        FullRun.Require(FullRun.Costly);
         await using var platform = await CreateAsync(3, Container, "FLY_MACHINE_ID=1", "Gossip__Seeds=shop.internal:7373");
         foreach (var (index, machine) in platform.Machines.Index())
             await machine.RunAsync("sh", "-ec", $"ip address add fdaa::{index + 1}/64 dev eth0 nodad; nft 'add table ip private;"
@@ -126,9 +126,9 @@ public sealed class PlatformTests(Servers servers)
 
     /// <summary>The new worker process has the same directory and port, and the old one is stopped when the new one responds.</summary>
     [Theory, InlineData("Gossip__DataFolder"), InlineData("STATE_DIRECTORY")]
+    [Costly("Container Apps, SeedTests, OverlappedStartTests")]
     public async Task IIS_recycles_with_overlap(string directory)
     {
-        FullRun.Require(FullRun.Costly);
         await using var platform = await CreateAsync(2, "Gossip__Seeds=192.0.2.1:7373,192.0.2.2:7373");
         foreach (var machine in platform.Machines) await Platform.AdmitAsync(machine, GossipOptions.DefaultPort);
         Replica Start(int server) => platform.Start(server, $"{directory}={platform.Files.FullName}/data{server}");

@@ -6,6 +6,7 @@ namespace Gossip.Node.Tests.Processes;
 
 /// <summary>Lone hosts whose work really ends the process, under a supervisor. They mostly wait, so both run at once.</summary>
 [SystemTest]
+[Costly("CrashingWorkTests")]
 public sealed class CrashingProcessTests : IDisposable
 {
     readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-crashes-");

@@ -28,6 +28,7 @@ public sealed class RealProcessTests : IDisposable
     AppProcess Writer => holders[writerToken];
 
     [Fact]
+    [Costly("The rolling upgrade, which checks the same promises")]
     public async Task No_stale_write_is_accepted_every_tick_runs_and_no_item_is_lost()
     {
         foreach (var name in new[] { "a", "b", "c" }) await StartAsync(name);

@@ -7,6 +7,7 @@ namespace Gossip.Node.Tests.Processes;
 /// <summary>Three processes of 0.6.0 are upgraded one by one, while shards and instances write their state.</summary>
 [SystemTest]
 [Collection(typeof(BusyHosts))]
+[Costly("StateMigrationTests, RecordedStateTests")]
 public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
     : IClassFixture<StateUpgradeTests.ReleasedBuild>, IDisposable
 {

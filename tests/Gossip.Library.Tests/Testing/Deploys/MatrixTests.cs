@@ -19,6 +19,8 @@ public sealed class MatrixTests
     [SystemTest]
     public async Task Nothing_is_lost_work_goes_on_and_health_is_true(RoutineEvent column, bool haveDisks)
     {
+        var isInEveryRun = haveDisks ? column is RoutineEvent.OneKilled : column is RoutineEvent.RollingDeploy;
+        if (!isInEveryRun) FullRun.Require(FullRun.Costly);
         await using var hosts = new VirtualHosts(VirtualHosts.Small) { HaveDisks = haveDisks };
         await hosts.Run.FillAsync();
         await hosts.Run.RunAsync(column);
