@@ -3,7 +3,7 @@ using Gossip.Bench.Peers.Machines;
 
 namespace Gossip.Bench.Peers.Kubernetes;
 
-/// <summary>The rows with running pods, by the same steps for either system. docs/reference/benchmarks.md describes them.</summary>
+/// <summary>The rows with running pods, by the same steps for either system. bench/METHODS.md describes them.</summary>
 sealed class Measurements(string system, string programs, bool isQuick, Recorder record)
 {
     public async Task PodsAsync()

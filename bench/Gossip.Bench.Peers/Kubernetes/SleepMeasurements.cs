@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 
 namespace Gossip.Bench.Peers.Kubernetes;
 
-/// <summary>The rows about services that sleep. docs/reference/benchmarks.md describes them.</summary>
+/// <summary>The rows about services that sleep. bench/METHODS.md describes them.</summary>
 /// <param name="recordPeer">Records for a baseline of that name, which is measured in Gossip's own cluster.</param>
 sealed class SleepMeasurements(RunSettings settings, Recorder record, Func<string, Recorder> recordPeer)
 {

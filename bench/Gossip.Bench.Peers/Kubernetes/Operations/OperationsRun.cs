@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Bench.Peers.Kubernetes.Operations;
 
-/// <summary>Times each operation through each client that has it. docs/reference/benchmarks.md describes the row.</summary>
+/// <summary>Times each operation through each client that has it. bench/METHODS.md describes the row.</summary>
 sealed class OperationsRun(Cluster cluster, PodCensus census, Recorder record)
 {
     /// <param name="pods">The usual size. Ten times as many are timed too.</param>

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Gossip.Bench.Peers.Kubernetes.Placement;
 
-/// <summary>Places one workload on a new cluster, in the same way for either system. docs/reference/benchmarks.md describes them.</summary>
+/// <summary>Places one workload on a new cluster, in the same way for either system. bench/METHODS.md describes them.</summary>
 sealed class PlacementRun
 {
     const int Writers = 16;
