@@ -15,7 +15,7 @@ namespace Gossip.Runtimes.Docker;
 /// host ports and IPC, and every other container of the pod joins it. What should run is the core's to say and what runs
 /// is the engine's to know: this keeps little more than the pods' folders and follows the engine's events.
 /// </summary>
-/// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/docker-runtime.md</c>.</remarks>
+/// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/runtimes.md</c>.</remarks>
 sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngineImages
 {
     readonly DockerRuntimeOptions options;

@@ -32,7 +32,7 @@ public static class GossipContainers
             $"DOCKER_HOST is '{dockerHost}', which is not a unix:// or tcp:// address. Correct it, or set the option Docker");
 }
 
-/// <summary>Runs pods on a container engine. See docs/reference/docker-runtime.md.</summary>
+/// <summary>Runs pods on a container engine. See docs/reference/runtimes.md.</summary>
 public static class DockerRuntime
 {
     /// <summary>For <c>GossipOptions.Runtimes</c>: runs pods on a Docker Engine. Several nodes may share one.</summary>

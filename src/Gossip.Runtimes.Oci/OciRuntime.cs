@@ -10,7 +10,7 @@ using Gossip.Runtimes.Processes.Network;
 
 namespace Gossip.Runtimes.Oci;
 
-/// <summary>Creates the runtime that runs pods from images on runc and overlayfs. See <c>docs/reference/oci-runtime.md</c>.</summary>
+/// <summary>Creates the runtime that runs pods from images on runc and overlayfs. See <c>docs/reference/runtimes.md</c>.</summary>
 static class OciRuntime
 {
     /// <summary>The type of the node's condition, which it has only while something is wrong.</summary>

@@ -26,7 +26,7 @@ public static class GossipProcesses
     }
 }
 
-/// <summary>Runs pods as processes of this machine. See docs/reference/process-runtime.md.</summary>
+/// <summary>Runs pods as processes of this machine. See docs/reference/runtimes.md.</summary>
 public static class ProcessRuntime
 {
     /// <summary>

@@ -15,7 +15,7 @@ namespace Gossip.Runtimes.Processes;
 /// As root on Linux pods are isolated by namespaces and control groups; otherwise they are plain processes: a pod sees the
 /// machine's files and processes, and limits of cpu and memory are counted by the scheduler but not enforced.
 /// </summary>
-/// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/process-runtime.md</c>.</remarks>
+/// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/runtimes.md</c>.</remarks>
 sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics, IPodSockets
 {
     /// <summary>The label by which a node says how far it isolates: <c>none</c> or <c>namespaces</c>.</summary>

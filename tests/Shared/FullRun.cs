@@ -2,7 +2,7 @@ namespace Gossip;
 
 /// <summary>
 /// Skips what only <c>.ci/run --full</c> runs, which sets GOSSIP_FULL. scripts/system-tests counts these skips by their reason.
-/// Every run must keep a test of each behaviour of the product; contributing.md lists them.
+/// Every run must keep a test of each behaviour of the product. A whole test or class is marked <see cref="CostlyAttribute"/>.
 /// </summary>
 static class FullRun
 {

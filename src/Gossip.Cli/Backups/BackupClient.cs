@@ -117,7 +117,8 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
         }
         catch (Exception lost) when (lost is IOException or HttpRequestException or TimeoutException or JsonException)
         {
-            throw new CliFailure($"the node at {node.Server} stopped responding. It is safe to run the command again");
+            throw new CliFailure($"lost the connection to the node at {node.Server}. It has stopped, restarted or changed its address, "
+                + "or the network has failed. It is safe to run the command again");
         }
     }
 

@@ -165,11 +165,11 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         return [.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))];
     }
 
-    /// <summary>The pods whose authors named their node, as <c>NAMESPACE/NAME</c>.</summary>
+    /// <summary>The pods that belong to their node, by name or as a DaemonSet's, as <c>NAMESPACE/NAME</c>.</summary>
     static async Task<HashSet<string>> PinnedPodsAsync(NodeClient node, CancellationToken cancel) =>
     [
         .. from pod in (await node.GetAsync("gossip/v1/placements", cancel)).Items("pods")
-           where pod.Below("namesNode")?.ToJsonString() == "true"
+           where pod.Below("namesNode")?.ToJsonString() == "true" || pod.Below("isDaemon")?.ToJsonString() == "true"
            select $"{pod.Text("namespace")}/{pod.Text("name")}",
     ];
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Core.KindPods;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Formats;
@@ -15,13 +16,15 @@ namespace Gossip.Cli.Services;
 /// <param name="Service">Null for a pod.</param>
 sealed record PodTarget(string Namespace, string Name, Workload? Service)
 {
-    /// <param name="text">A pod's or a service's name, or <c>KIND/NAME</c>. A pod wins.</param>
+    /// <param name="text">A pod's or a service's name, <c>KIND/NAME</c>, or a host app's <c>KIND/ID</c>. A pod wins.</param>
     /// <param name="namespace">Null for the default one. What is not there is then looked for in all the others.</param>
     /// <exception cref="CliFailure">Nothing has this name, or several things have.</exception>
     public static async Task<PodTarget> FindAsync(NodeClient node, string text, string? @namespace, CancellationToken cancel)
     {
         var home = @namespace ?? ObjectMeta.DefaultNamespace;
-        var (kind, name) = text.Split('/', 2) is [var prefix, var rest] ? (KindOf(prefix), rest) : (null, text);
+        var (word, name) = text.Split('/', 2) is [var prefix, var rest] ? (prefix, rest) : (null, text);
+        var kind = word is null ? null : KindOf(word);
+        if (word is not null && kind is null) return await FindByIdAsync(node, word, name, cancel);
         if (kind is null or "Pod" && await MayBePodAsync(node, home, name, @namespace is not null, cancel)) return new(home, name, null);
 
         var reader = new WorkloadReader(node);
@@ -64,14 +67,29 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
             .OrderBy(pod => pod.IsEnding).ThenBy(pod => pod.IsReady).FirstOrDefault()?.Name
             ?? throw Service.NoPod($"{Service} has no pod");
 
+    static async Task<PodTarget> FindByIdAsync(NodeClient node, string kind, string id, CancellationToken cancel)
+    {
+        var name = PodIds.NameOf(kind, id);
+        using var response = NameGrammar.IsDnsName(name.Name) ? await GetPodAsync(node, name.Namespace, name.Name, cancel) : null;
+        if (response is null or { StatusCode: HttpStatusCode.NotFound })
+            throw new CliFailure($"'{kind}' is not a kind with pods, such as deployment, statefulset, daemonset, job or service, "
+                + $"and no host app's pod of that kind has the id '{id}'", 2);
+        return new(name.Namespace, Workload.NameOf(await NodeClient.ReadAsync(response, cancel)), null);
+    }
+
+    static async Task<HttpResponseMessage> GetPodAsync(NodeClient node, string @namespace, string name, CancellationToken cancel)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"api/v1/namespaces/{Uri.EscapeDataString(@namespace)}/pods/{name}");
+        request.Headers.Add(ReplacedPods.CommandHeader, "gossip exec"); // so that the name of a replaced pod is found
+        return await node.SendAsync(request, cancel);
+    }
+
     /// <summary>A user may be allowed to read a pod's log, and not the pod.</summary>
     static async Task<bool> MayBePodAsync(
         NodeClient node, string @namespace, string name, bool isNamespaceGiven, CancellationToken cancel)
     {
         if (!NameGrammar.IsDnsName(name)) return false;
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"api/v1/namespaces/{Uri.EscapeDataString(@namespace)}/pods/{name}");
-        request.Headers.Add(ReplacedPods.CommandHeader, "gossip exec"); // so that the name of a replaced pod is found
-        using var response = await node.SendAsync(request, cancel);
+        using var response = await GetPodAsync(node, @namespace, name, cancel);
         if (response.StatusCode != HttpStatusCode.Forbidden) return response.StatusCode != HttpStatusCode.NotFound;
         // A user whose rights are all in other namespaces means one of those.
         return isNamespaceGiven || await new WorkloadReader(node).OwnNamespacesAsync(cancel) is not [_, ..] own || own.Contains(@namespace);
@@ -98,8 +116,7 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
         new[] { name, UnitName.ParseLoosely(name)?.ObjectName, Target.ServiceNameOf(name) }
             .OfType<string>().Where(each => NameGrammar.IsDnsName(each)).Distinct();
 
-    static string KindOf(string word) =>
+    static string? KindOf(string word) =>
         WorkloadReader.Kinds.Append("Service").Append("Pod").FirstOrDefault(kind => ServedKinds.Of(kind) is { } served
-            && new[] { kind, served.Plural, served.ShortName }.Contains(word.Split('.')[0], StringComparer.OrdinalIgnoreCase))
-        ?? throw new CliFailure($"'{word}' is not a kind with pods, such as deployment, statefulset, daemonset, job or service", 2);
+            && new[] { kind, served.Plural, served.ShortName }.Contains(word.Split('.')[0], StringComparer.OrdinalIgnoreCase));
 }

@@ -10,6 +10,9 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Why a pod, singleton, shard set or queue is where it is, or why it is nowhere.</summary>
 static class WhyVerb
 {
+    /// <summary>That of a workload, or of a host app's pods.</summary>
+    const string OtherKind = "other";
+
     static readonly string[] Resources = ["singletons", "shards", "queues", "instances"];
 
     /// <summary>Measuring takes a second. A node that is slow to respond must not hold up the explanation.</summary>
@@ -19,7 +22,8 @@ static class WhyVerb
     {
         var subject = new Argument<string>("NAME")
         {
-            Description = "A pod or a service, or singleton/NAME, shards/NAME, queue/NAME, instances/NAME or instance/NAME/KEY",
+            Description = "A pod, a service or a host app's KIND/ID, or singleton/NAME, shards/NAME, queue/NAME, instances/NAME or "
+                + "instance/NAME/KEY",
         };
         var ns = PodOptions.Namespace();
         var server = ServerOption.Create();
@@ -41,6 +45,11 @@ static class WhyVerb
         {
             using var node = server.Connect(parsed);
             var (resource, name) = Read(parsed.GetValue(subject)!);
+            if (resource is OtherKind)
+            {
+                var found = await PodOptions.FindAsync(node, parsed, name, ns, cancel);
+                return Print(await ExplainAsync(node, found, cancel), parsed.GetValue(json));
+            }
             if (resource is not (null or "pods"))
                 return Print(await node.GetAsync(PathOf(resource, name), cancel), parsed.GetValue(json));
             try
@@ -111,6 +120,7 @@ static class WhyVerb
         [var kind, [not '.', ..], _, ..] when IsKind("instances", kind) => ("instances", subject[(kind.Length + 1)..]),
         [var kind, [not '.', ..] name] when Resources.Append("pods").FirstOrDefault(resource => IsKind(resource, kind)) is { } resource =>
             (resource, name),
+        [[not '.', ..], [_, ..], ..] => (OtherKind, subject),
         _ => throw new CliFailure($"'{subject}' is not a pod's name, singleton/NAME, shards/NAME, queue/NAME or instance/NAME/KEY", 2),
     };
 

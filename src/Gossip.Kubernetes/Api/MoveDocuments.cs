@@ -73,6 +73,7 @@ static class MoveDocuments
                 ["slotName"] = pod.SlotName,
                 ["node"] = pod.NodeName,
                 ["namesNode"] = pod.Template.NamesNode,
+                ["isDaemon"] = Core.Kinds.ObjectKinds.WorkloadOf(pod.Owner) is { IsOnEveryNode: true },
                 ["ready"] = pod.Ready,
                 ["requested"] = Amount(Load.Of(pod.Template.Requests)),
                 ["move"] = Move(pod, view),

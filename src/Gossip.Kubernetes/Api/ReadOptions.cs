@@ -39,7 +39,7 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
     public static ApiAnswer NoVersion(string text) =>
         Statuses.BadRequest($"resourceVersion is '{text}': must be a version from a list or an object, 0, or empty");
 
-    /// <summary>Versions of lists are of one node and of its present start: see docs/reference/api.md.</summary>
+    /// <summary>Versions of lists are of one node and of its present start: see docs/reference/conformance.md.</summary>
     public static ApiAnswer Foreign(string version) =>
         Statuses.Expired($"too old resource version: {version} is too old, of another kind, or of a node that is gone: list again");
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -18,7 +19,7 @@ sealed record PlacedPod(
     string[]? Needs = null, string NextNode = "", string Phase = "");
 
 /// <summary>A sleeping workload that no other node could wake.</summary>
-sealed record StrandedSleeper(string Namespace, string Name, bool IsPinned);
+sealed record StrandedSleeper(string Namespace, string Name, bool IsPinned, string Why);
 
 /// <summary>The pods of a node that have not run to their end, also those on their way out, in order of namespace and name.</summary>
 sealed record NodePods(
@@ -41,12 +42,16 @@ sealed record NodePods(
 
     static IEnumerable<StrandedSleeper> Stranded(string node, HashSet<ObjectName> tied, ClusterView view)
     {
-        var hasOther = view.Nodes.Any(other => other is { Unschedulable: false, Member: { IsLive: true, IsWitness: false } }
-            && other.Member.Name != node);
+        var sleepers = view.Sleepers.All.Where(one => one.State.Phase == SleepPhase.Asleep && one.HasPlacementOn(node)).ToList();
+        if (sleepers.Count == 0) return [];
+        var pods = sleepers.SelectMany(sleeper => SleepingPods.Of(sleeper.Uid, view).Take(1)).ToList();
+        var objectionTo = new Evacuations(view).ObjectionsToWaking(node, pods);
         return
-            from sleeper in view.Sleepers.All
-            where sleeper.State.Phase == SleepPhase.Asleep && sleeper.HasPlacementOn(node) && (tied.Contains(sleeper.Name) || !hasOther)
-            select new StrandedSleeper(sleeper.Name.Namespace, sleeper.Name.Name, tied.Contains(sleeper.Name));
+            from pod in pods
+            let isPinned = tied.Contains(pod.Owner)
+            let why = isPinned ? "its volumes are on this node" : objectionTo(pod)
+            where why is not null
+            select new StrandedSleeper(pod.Namespace, pod.Owner.Name, isPinned, why);
     }
 
     /// <param name="pinned">The owners of pods that can run only on this node.</param>

@@ -101,8 +101,7 @@ sealed class PodDrain(IEvictions evictions, string node, DrainOptions options, D
     [
         .. from sleeper in listed ?? []
            where !StopsAtOnce(sleeper.IsPinned)
-           let cause = sleeper.IsPinned ? "its volumes are on this node" : "no other node can take it"
-           select new DrainedPod(sleeper.Namespace, sleeper.Name, "failed", $"it is asleep, and {cause}"),
+           select new DrainedPod(sleeper.Namespace, sleeper.Name, "failed", $"it is asleep, and {sleeper.Why}"),
     ];
 
     /// <summary>Before <c>gossip leave</c> requests the pods' part, its user has agreed that those with volumes on the node stop.</summary>

@@ -88,6 +88,13 @@ public sealed class MachineCluster : IAsyncDisposable
         await StartAsync(node, nodes[node].Setup with { Release = null, Words = [.. nodes[node].Setup.Words!, .. moreWords] });
     }
 
+    /// <summary>Stops a node and starts an earlier release on its data.</summary>
+    public async Task RollBackAsync(int node, string release)
+    {
+        await nodes[node].StopAsync();
+        await StartAsync(node, nodes[node].Setup with { Release = release });
+    }
+
     async Task StartAsync(int node, NodeSetup setup)
     {
         everStarted.Add(nodes[node] = NodeProcess.Launch(setup, Link.Machines[node].Around));

@@ -39,20 +39,9 @@ public sealed class TunnelsTests
     [Fact]
     public async Task Machines_encrypt_as_soon_as_both_do_while_their_pods_run_on()
     {
-        var obstacle = Link.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent) ?? NoWireGuard;
-        Assert.SkipWhen(obstacle is not null, obstacle ?? "");
-        await using var link = await Link.CreateAsync(3);
-        foreach (var machine in link.Machines)
-        {
-            await machine.SeparateRunAsync();
-            await machine.MoveAsync(machine.Address, isAlone: true);
-        }
+        await using var link = await SeparateMachinesAsync();
         await using var cluster = await MachineCluster.StartAsync(link);
-        var file = Path.Combine(cluster.Folder, "web.yaml");
-        await File.WriteAllTextAsync(file, Pods);
-        await cluster.KubectlAsync(0, "create", "-f", file);
-        await LocalCluster.UntilAsync("every node has its pod", async () => (await PodsAsync(cluster)).Length == 3);
-        var pods = await PodsAsync(cluster);
+        var pods = await StartPodsAsync(cluster);
         await UntilWaysAreAsync(cluster, pods, "vxlan vxlan vxlan");
         // As in 0.5.0, the machine calls from its own address, which a peer of that release relies on.
         var route = await link.Machines[0].RunAsync("ip", "route", "get", pods[1].Ip);
@@ -81,6 +70,49 @@ public sealed class TunnelsTests
         await UntilWaysAreAsync(cluster, pods, "vxlan vxlan vxlan");
         Assert.DoesNotContain("gsp-wg", await link.Machines[1].RunAsync("ip", "link"), StringComparison.Ordinal);
         Assert.Equal(pods, await PodsAsync(cluster));
+    }
+
+    [Fact]
+    [Costly("The test above, and RollingUpgradeTests")]
+    public async Task WireGuard_works_after_each_step_of_an_upgrade_a_rollback_and_a_second_upgrade()
+    {
+        await using var link = await SeparateMachinesAsync();
+        var release = await Releases.DirectoryAsync(Releases.Latest);
+        await using var cluster = await MachineCluster.StartAsync(
+            link, more: _ => ["--encrypt"], earlier: setup => setup with { Release = release });
+        var pods = await StartPodsAsync(cluster);
+        await UntilWaysAreAsync(cluster, pods, "wg wg wg");
+
+        foreach (var isUpgrade in (bool[])[true, false, true])
+        {
+            for (var node = 0; node < 3; node++)
+            {
+                await (isUpgrade ? cluster.UpgradeAsync(node) : cluster.RollBackAsync(node, release));
+                await UntilWaysAreAsync(cluster, pods, "wg wg wg");
+            }
+        }
+
+        Assert.Equal(pods, await PodsAsync(cluster));
+    }
+
+    static async Task<Link> SeparateMachinesAsync()
+    {
+        var obstacle = Link.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent) ?? NoWireGuard;
+        Assert.SkipWhen(obstacle is not null, obstacle ?? "");
+        var link = await Link.CreateAsync(3);
+        foreach (var machine in link.Machines)
+        {
+            await machine.SeparateRunAsync();
+            await machine.MoveAsync(machine.Address, isAlone: true);
+        }
+        return link;
+    }
+
+    static async Task<Pod[]> StartPodsAsync(MachineCluster cluster)
+    {
+        await cluster.CreateAsync(Pods);
+        await LocalCluster.UntilAsync("every node has its pod", async () => (await PodsAsync(cluster)).Length == 3);
+        return await PodsAsync(cluster);
     }
 
     /// <param name="Life">Another one if its container started again.</param>

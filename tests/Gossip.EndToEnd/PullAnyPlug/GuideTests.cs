@@ -2,7 +2,7 @@ using Gossip.EndToEnd.Machines;
 
 namespace Gossip.EndToEnd.PullAnyPlug;
 
-/// <summary>What docs/guides/pull-any-plug.md promises.</summary>
+/// <summary>What docs/guides/volumes.md#pull-any-plug promises.</summary>
 [SystemTest]
 [Costly("ReplicatedVolumeTests, VolumeOperationTests")]
 public sealed class GuideTests

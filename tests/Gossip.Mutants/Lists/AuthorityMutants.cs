@@ -1,6 +1,6 @@
 namespace Gossip.Mutants.Lists;
 
-/// <summary>The gates of docs/reference/partitions.md: a node without a majority decides too much, or waits for ever.</summary>
+/// <summary>The gates of docs/reference/guarantees.md: a node without a majority decides too much, or waits for ever.</summary>
 internal static class AuthorityMutants
 {
     const string Gates = "AuthorityGateTests", Workloads = "WorkloadGateTests";

@@ -11,7 +11,7 @@ public sealed class HelpTests
     const string Introduction = """
         # CLI reference
 
-        This page is generated from the commands. `gossip COMMAND --help` prints the same text.
+        This page is generated from the commands. `gossip COMMAND --help` prints the same text, with examples.
 
         | Exit code | Meaning |
         |---|---|
@@ -61,27 +61,32 @@ public sealed class HelpTests
     [Fact]
     public void The_reference_page_is_up_to_date()
     {
-        var page = new StringBuilder(Introduction).Append("\n| Command | Purpose |\n|---|---|\n");
-        foreach (var command in CommandLine.Root().Subcommands)
-            page.Append($"| [`{command.Name}`](#gossip-{command.Name}) | {Cell(RootHelp.Summary(command))} |\n");
-        foreach (var (name, command) in Commands(CommandLine.Root(), "")) Describe(page, name, command);
+        var commands = Commands(CommandLine.Root(), "").ToArray();
+        // Of the options with one name, only the most used can be shared, so that a name says which is meant.
+        var shared = commands.SelectMany(one => Options(one.Command)).GroupBy(option => (option.Name, Text: Item(option)))
+            .Where(uses => uses.Count() >= 3).OrderByDescending(uses => uses.Count()).DistinctBy(uses => uses.Key.Name)
+            .Select(uses => uses.Key.Text).ToList();
+        var links = CommandLine.Root().Subcommands.Select(command => $"[`{command.Name}`](#gossip-{command.Name})");
+        var page = new StringBuilder(Introduction).Append($"\nCommands: {string.Join(", ", links)}\n");
+        page.Append("\n## Shared options\n\n").AppendJoin("", shared);
+        foreach (var (name, command) in commands) Describe(page, name, command, shared);
 
         var path = Path.Combine(Root(), "docs", "reference", "cli.md");
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") File.WriteAllText(path, page.ToString());
         Assert.True(File.ReadAllText(path) == page.ToString(), "docs/reference/cli.md is stale: run this test with GOSSIP_WRITE_DOCS=1");
     }
 
-    static void Describe(StringBuilder page, string name, Command command)
+    static void Describe(StringBuilder page, string name, Command command, List<string> shared)
     {
-        var parts = command.Description!.Split("\nExamples:\n");
-        page.Append($"\n## gossip {name}\n\n{Prose(parts[0].TrimEnd())}\n");
-        var rows = command.Arguments.Select(argument => (Name: argument.Name.ToUpperInvariant(), Text: argument.Description!))
-            .Concat(Options(command).Select(option => (string.Join("`, `", option.Aliases.Prepend(option.Name)), Meaning(option))))
-            .Select(row => $"| `{row.Item1}` | {Cell(row.Item2)} |\n").ToList();
-        if (rows.Count > 0) page.Append("\n| Argument or option | Meaning |\n|---|---|\n").AppendJoin("", rows);
-        if (parts is [_, var examples])
-            page.Append($"\n```sh\n{string.Join('\n', examples.Split('\n').Select(line => line.Trim()))}\n```\n");
+        page.Append($"\n## gossip {name}\n\n{Prose(command.Description!.Split("\nExamples:\n")[0].TrimEnd())}\n");
+        var options = Options(command).ToLookup(option => shared.Contains(Item(option)));
+        var items = command.Arguments.Select(argument => $"- `{argument.Name.ToUpperInvariant()}`: {Prose(argument.Description!)}\n")
+            .Concat(options[false].Select(Item)).ToList();
+        if (options.Contains(true)) items.Add($"- Shared: {string.Join(", ", options[true].Select(option => $"`{option.Name}`"))}\n");
+        if (items.Count > 0) page.Append('\n').AppendJoin("", items);
     }
+
+    static string Item(Option option) => $"- `{string.Join("`, `", option.Aliases.Prepend(option.Name))}`: {Prose(Meaning(option))}\n";
 
     static string Meaning(Option option)
     {
@@ -99,8 +104,6 @@ public sealed class HelpTests
     /// <summary>Commands, options and variables become code, so that Markdown leaves them alone.</summary>
     static string Prose(string text) =>
         Regex.Replace(text, @"(?<!\w)'([a-z][a-z -]+)'|(?<![\w-])(--[a-z][a-z-]*|\$[A-Z_]+|_http\S+\w|https://[\d.:]+\d)", "`$1$2`");
-
-    static string Cell(string text) => Prose(text).Replace("|", "\\|", StringComparison.Ordinal);
 
     static IEnumerable<Option> Options(Command command) => command.Options.Where(option => !option.Hidden)
         .Concat(command.Parents.OfType<Command>().Where(parent => parent is not RootCommand).SelectMany(Options));

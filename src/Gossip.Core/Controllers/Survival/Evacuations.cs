@@ -43,6 +43,18 @@ sealed class Evacuations(ClusterView view)
         return found.GetValueOrDefault(pod.Id);
     }
 
+    /// <summary>Says why no other node could wake a sleeping pod. Sleepers share capacity, so each is tried alone.</summary>
+    public Func<PodView, string?> ObjectionsToWaking(string lost, List<PodView> sleeping)
+    {
+        var board = BoardWithout(lost, sleeping);
+        return pod =>
+        {
+            var mover = new Mover(board.Outside(pod), ReplicaOf(pod));
+            board.Add(mover.Slot);
+            return TargetOf(mover, board) is null ? Explain(mover, board) : null;
+        };
+    }
+
     static bool IsWanted(PodView pod) => pod is { Deleting: false, HasEnded: false };
 
     static bool IsDaemon(PodView pod) => ObjectKinds.WorkloadOf(pod.Owner) is { IsOnEveryNode: true };
@@ -87,9 +99,12 @@ sealed class Evacuations(ClusterView view)
     static IEnumerable<BoardNode> Targets(Mover mover, Board board) =>
         board.Nodes.Where(node => mover.Replica is null || node.Member.Name == mover.Replica);
 
+    static BoardNode? TargetOf(Mover mover, Board board) =>
+        Targets(mover, board).FirstOrDefault(node => Filtering.Passes(mover.Slot.Template, board.Facts(node, mover.Slot)));
+
     static bool TryPlace(Mover mover, Board board)
     {
-        var target = Targets(mover, board).FirstOrDefault(node => Filtering.Passes(mover.Slot.Template, board.Facts(node, mover.Slot)));
+        var target = TargetOf(mover, board);
         if (target is not null) board.Put(mover.Slot, target);
         return target is not null;
     }

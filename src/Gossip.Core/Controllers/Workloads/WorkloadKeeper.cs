@@ -46,6 +46,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
             new RolloutDuty(slots.Objects, members, keepership, writer, facts, ownership),
             new JobDuty(slots, members, tables, writer, facts),
             new CronDuty(slots, members, writer, facts, quorum), new ClaimDuty(slots.Objects, members, writer),
+            new PendingClaimDuty(slots.Objects, members, writer),
             new RejectedPodDuty(members, tables, writer), new LostRunDuty(config.Timings, slots, members, tables, writer),
         ];
     }

@@ -107,6 +107,9 @@ sealed class QueueLink
         if (!isFromPeer && isUnsent.Add(entry)) unsent.Enqueue((entry, store.Changes));
     }
 
+    /// <summary>This host now responds for items that came from the peer, whose own copy may not be durable yet.</summary>
+    public void RequireConfirmation() => lastChange = store.Changes;
+
     /// <summary>Passes on another host's item without keeping it in memory until then.</summary>
     public void CopyLater(Dot key)
     {

@@ -107,6 +107,7 @@ sealed class QueueReplica
             Store.Index.Own(owned);
             Store.Order.Own(owned);
             Store.Rows.ForgetOrder();
+            foreach (var link in links) link.RequireConfirmation();
             Owner = owned.IsEmpty ? null : new QueueOwner(queue, host, this, new StartGate(queue, host, this));
         }
         if (held != Held)

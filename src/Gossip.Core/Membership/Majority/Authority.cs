@@ -23,7 +23,7 @@ enum AuthorityState : byte
 
 /// <summary>
 /// The one answer to "may this node decide?". Keeping replicas running is always allowed. What cannot be undone asks here first.
-/// docs/reference/partitions.md lists every such decision.
+/// docs/reference/guarantees.md lists every such decision.
 /// </summary>
 /// <param name="Known">The nodes of the <see cref="Roster"/> that have not left. Without one, the regular members of the last day.</param>
 /// <param name="Since">When the node was last connected, or started.</param>

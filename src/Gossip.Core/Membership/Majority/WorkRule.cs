@@ -15,7 +15,7 @@ enum WorkClass : byte
 
 /// <summary>
 /// The one rule for what may start on each side of a partition. A node cannot tell a dead peer from one that is cut off, so the class of
-/// the work decides whether it runs again or waits. docs/reference/partitions.md has the same table.
+/// the work decides whether it runs again or waits. docs/reference/guarantees.md has the same table.
 /// </summary>
 /// <remarks>
 /// A node notices a cut only after some seconds. So work that must never run twice also has each start confirmed by the leading side.

@@ -42,7 +42,7 @@ enum Shape : byte
 /// <param name="Choices">The allowed texts; empty for any.</param>
 sealed record ComposeKey(string Path, Shape Shape, Support Support, string Note, string[] Choices);
 
-/// <summary>Every key of the Compose specification. The loader, the warnings and docs/guides/compose.md all follow this table.</summary>
+/// <summary>Every key of the Compose specification. The loader, the warnings and docs/reference/keys.md all follow this table.</summary>
 static class ComposeKeys
 {
     /// <summary>The extensions that are read. Docker ignores them, so the file still runs there.</summary>

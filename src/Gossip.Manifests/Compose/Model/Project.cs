@@ -14,7 +14,7 @@ sealed record Project(string Name, string Directory, Entry Root, IReadOnlyDictio
     public IReadOnlyList<string> Disabled { get; init; } = [];
 }
 
-/// <summary>The limits that docs/guides/compose.md states.</summary>
+/// <summary>The limits that docs/reference/limits.md states.</summary>
 static class ComposeLimits
 {
     public const int Services = 256, Files = 128, PortsPerService = 256;

@@ -30,14 +30,17 @@ public sealed class ChoiceTests
         Assert.Equal(10, cluster.Run(3).Counts()[5]);
     }
 
-    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
-    public void Namespaces_that_fail_over_together_share_the_nodes(ulong seed)
+    [Theory, InlineData(1UL, 0), InlineData(2UL, 0), InlineData(3UL, 0), InlineData(4UL, 100), InlineData(5UL, 200), InlineData(6UL, 300)]
+    public void Namespaces_that_fail_over_together_share_the_nodes(ulong seed, int delay)
     {
         var cluster = new LoadedCluster([4, 4, 4, 4], seed: seed).Deploy("a", 1, 100, LoadedCluster.On(0));
         cluster.Deploy("b", 1, 100, LoadedCluster.On(1)).Run(2).OnlyOn(3, () =>
         {
             for (var i = 0; i < 12; i++) cluster.Deploy($"web{i}", cpu: 300, @namespace: $"team{i}");
         });
+        foreach (var node in cluster.World.Nodes) node.SyncDelay = TimeSpan.FromMilliseconds(delay);
+        var network = cluster.World.Network;
+        network.Faults = network.Faults with { Stragglers = 0.5, StragglerDelay = TimeSpan.FromMilliseconds(delay) };
         cluster.World.Nodes[3].LosePower();
         Assert.All(cluster.Run(20).Counts("web")[..3], count => Assert.InRange(count, 3, 5));
     }

@@ -57,6 +57,20 @@ public sealed class ClaimTests
     }
 
     [Fact]
+    public void A_pod_that_fits_no_node_has_its_claims_and_later_binds_them()
+    {
+        var cluster = Running(Set(1, nodeSelector: """{"rack":"none"}"""));
+        var objects = cluster.World.Nodes[1].Machine!.Slots.Objects;
+        var claims = Array.ConvertAll(Volumes, volume => Assert.Single(objects.Every(Claim(volume))));
+        Assert.Empty(cluster.Running("db-0"));
+        Assert.All(claims, claim => Assert.Null(ClaimBook.NodeOf(claim)));
+
+        Assert.Single(Change(cluster, 0, Set(1)).For(20.Seconds()).Running("db-0"));
+        Assert.Equal(claims.Select(claim => claim.Uid), Volumes.Select(volume => Assert.Single(objects.Every(Claim(volume))).Uid));
+        Assert.All(Volumes, volume => Assert.NotNull(ClaimBook.NodeOf(objects.Find(Claim(volume))!)));
+    }
+
+    [Fact]
     public void An_edit_by_somebody_who_has_not_heard_of_the_binding_does_not_undo_it()
     {
         var cluster = Split(1, isUsersClaim: true, "oldest");
@@ -137,14 +151,15 @@ public sealed class ClaimTests
     static string Ordinals(Cluster cluster) => string.Join(' ', cluster.For(20.Seconds()).World.Nodes[1].Machine!.Slots.Objects
         .OfRole(KindRole.Claim).Select(claim => claim.Name.Name[^1]).Distinct().Order());
 
-    static ImmutableArray<ObjectField> Set(int replicas, string retention = "{}", string onHeal = "oldest") =>
+    static ImmutableArray<ObjectField> Set(int replicas, string retention = "{}", string onHeal = "oldest", string nodeSelector = "{}") =>
     [
         Field(Fields.Replicas, $"{replicas}"), Field(Fields.Selector, """{"matchLabels":{"app":"db"}}"""),
         Field("spec.persistentVolumeClaimRetentionPolicy", retention),
         Field("spec.volumeClaimTemplates", """[{"metadata":{"name":"data"},"spec":{}},{"metadata":{"name":"log"},"spec":{}}]"""),
         Field(Fields.Template, $$$"""
             {"metadata":{"labels":{"app":"db"},"annotations":{"gossip.dev/on-heal":"{{{onHeal}}}"}},
-            "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"db","command":["server"]}],"volumes":[
+            "spec":{"nodeSelector":{{{nodeSelector}}},
+            "runtimeClassName":"process","containers":[{"name":"main","image":"db","command":["server"]}],"volumes":[
             {"name":"data","persistentVolumeClaim":{"claimName":"data"}},{"name":"log","persistentVolumeClaim":{"claimName":"log"}}]}}
             """),
     ];

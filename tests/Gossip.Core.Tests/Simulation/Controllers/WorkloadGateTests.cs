@@ -10,7 +10,7 @@ using static Gossip.Simulation.Tests.Workloads;
 
 namespace Gossip.Simulation.Tests;
 
-/// <summary>Decisions of autoscalers, CronJobs, Jobs and rollouts that wait without a majority (docs/reference/partitions.md).</summary>
+/// <summary>Decisions of autoscalers, CronJobs, Jobs and rollouts that wait without a majority (docs/reference/guarantees.md).</summary>
 public class WorkloadGateTests
 {
     const string Web = "Deployment/web", Scaler = "HorizontalPodAutoscaler/web", Cron = "CronJob/cron", Once = "Job/once";

@@ -26,6 +26,15 @@ public sealed class QueueScenarioTests
         Assert.Empty(scenario.World.Violations);
     }
 
+    [SystemTest]
+    [Fact]
+    public void A_new_leader_acknowledges_a_repeated_enqueue_only_when_the_former_one_has_synced_the_job()
+    {
+        var scenario = LibraryScenarios.ByName["queues"](1000);
+        scenario.Run();
+        Assert.Empty(scenario.World.Violations);
+    }
+
     static void Run(ulong first, ulong count)
     {
         var seen = new Sometimes();

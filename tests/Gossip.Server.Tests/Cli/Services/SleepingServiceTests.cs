@@ -99,11 +99,38 @@ public sealed class SleepingServiceTests : IDisposable
         await OkAsync(node, "apply", "-f", Write(), "--wait");
         await UntilAsleepAsync(node);
         var only = Assert.Single(await NodesAsync());
-        Assert.Contains("it is asleep, and no other node can take it", (await node.RunAsync("drain", only)).Error);
+        Assert.Contains("it is asleep, and no other node runs pods", (await node.RunAsync("drain", only)).Error);
         await OkAsync(node, "drain", Assert.Single(await NodesAsync()), "--stop-first");
         Assert.Empty(await NodesAsync());
 
         async Task<IEnumerable<string>> NodesAsync() => Assert.Single((await node.Node.LookAsync()).Sleepers.All).Nodes;
+    }
+
+    [Theory, InlineData("ssd", true), InlineData("hdd", false)]
+    public async Task A_drain_checks_that_another_node_could_wake_it(string otherDisk, bool canWake)
+    {
+        await using var node = await ServedNode.StartAsync(configure: options => Configure(options, "ssd"));
+        await OkAsync(node, "apply", "-f", Write(pod: "nodeSelector: {disk: ssd},"), "--wait");
+        await UntilAsleepAsync(node);
+        var first = Assert.Single((await node.Node.LookAsync()).Nodes).Member;
+        await using var other = await ServedNode.StartAsync(configure: options =>
+        {
+            Configure(options, otherDisk);
+            options.Name = "other";
+            options.Seeds.Add($"{first.Address}");
+        });
+        await ServedNode.UntilAsync(async () => (await node.Node.LookAsync()).Nodes.Count(one => one.Member.IsLive) == 2);
+
+        var drain = await node.RunAsync("drain", first.Name);
+
+        Assert.True(canWake == (drain.ExitCode == 0), drain.Error);
+        Assert.Equal(!canWake, drain.Error.Contains("it is asleep, and no other node could run it; on other: "));
+
+        void Configure(GossipOptions options, string disk)
+        {
+            options.Runtimes.Add(_ => containers);
+            options.Labels["disk"] = disk;
+        }
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -30,7 +30,7 @@ public sealed class GroupVerbTests
         foreach (var (subject, code, error) in ((string, int, string)[])
         [
             ("mail", 2, "ask for singleton/mail or queue/mail"), ("queue/post", 1, "not found on any live host. There are: mail."),
-            ("post", 1, "pods \"post\" not found"), ("lock/mail", 2, "is not a pod's name"), ("queue/", 2, "is not a pod's name"),
+            ("post", 1, "pods \"post\" not found"), ("lock/mail", 2, "is not a kind with pods"), ("queue/", 2, "is not a pod's name"),
         ])
         {
             var run = await node.RunAsync("why", subject);

@@ -113,11 +113,9 @@ public class FieldCensusTests
         var page = new StringBuilder("""
             # Supported fields
 
-            The fields of every served kind, by Kubernetes type. `FieldCensusTests` generates this page by validating a sample value of each
-            field. Run it with `GOSSIP_WRITE_DOCS=1` to update the page. Kinds that are [only stored](api.md#other-kinds) are left out.
+            Every field of a served kind has its effect, unless this page lists it. Kinds that are [only stored](conformance.md#other-kinds)
+            are left out. A test generates the page by validating a sample value of each field.
 
-            - **Has an effect**: accepted without a warning. This includes fields that are only a record for clients, such as an Event's.
-              Some values or combinations may still be rejected.
             - **Hint**: stored and returned without effect, with a warning. None of these is about data, isolation or a limit.
             - **Waits**: accepted with a warning. The pod does not start, the volume is not bound, or the Ingress rejects the request.
             - **Rejected**: a write that sets the field fails, unless its value asks for nothing, as `hostUsers: true` does.
@@ -125,12 +123,13 @@ public class FieldCensusTests
 
             [Some values and annotations](conformance.md#rejected-values) are rejected too.
 
-            | Type | Has an effect | Hint | Waits | Rejected |
-            |---|---|---|---|---|
+            | Type | Hint | Waits | Rejected |
+            |---|---|---|---|
 
             """);
-        foreach (var (model, fields) in Census.Value)
-            page.Append($"| {model} | {string.Join(" | ", Enum.GetValues<Support>().Select(support => Names(fields, support)))} |\n");
+        Support[] columns = [Support.Hint, Support.Waits, Support.Rejected];
+        foreach (var (model, fields) in Census.Value.Where(model => model.Value.Values.Any(columns.Contains)))
+            page.Append($"| {model} | {string.Join(" | ", columns.Select(support => Names(fields, support)))} |\n");
         var path = Path.Combine(Root(), Page);
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") File.WriteAllText(path, page.ToString());
         var known = File.ReadAllLines(path).ToHashSet(StringComparer.Ordinal);
@@ -163,7 +162,7 @@ public class FieldCensusTests
             var support = told.Where(one => IsAbout(one.Finding, field)).Select(one => one.Support).DefaultIfEmpty().Max();
             if (!fields.TryGetValue(name, out var known)) fields[name] = known = new(StringComparer.Ordinal);
             if (support <= known.GetValueOrDefault(field, Support.Rejected)) known[field] = support; // the best of all its uses
-            if (field == "openAPIV3Schema") continue; // a language of its own: docs/reference/api.md
+            if (field == "openAPIV3Schema") continue; // a language of its own: docs/reference/conformance.md
             if (support != Support.HasEffect) continue; // what is in it does not matter then
             if (FieldTypesRule.ModelOf(model, field) is { } inner && inner != typeof(V1ObjectMeta) && !above.Contains(inner))
                 Walk(kind, inner, document, at, [.. above, inner], fields);
