@@ -19,6 +19,8 @@ sealed record MemberInfo(
     /// <summary>It never votes, and counts in no majority.</summary>
     public bool Guest { get; set; }
 
+    public bool Cordoned { get; set; }
+
     /// <summary>What pods and other programs use of the node now. Null until that is measured.</summary>
     public LoadInfo? Used { get; set; }
 }

@@ -40,7 +40,7 @@ static class MembersVerb
             "CONDITIONS");
         foreach (var member in members)
             table.Add(
-                member.Name + (member.Self ? " *" : "") + (member.Guest ? " (guest)" : ""),
+                member.Name + (member.Self ? " *" : "") + (member.Guest ? " (guest)" : "") + (member.Cordoned ? " (cordoned)" : ""),
                 new Cell(member.State, member.State switch { "Alive" => Tone.Good, "Suspect" => Tone.Waiting, _ => Tone.Bad }),
                 member.Address, member.Incarnation, member.Pods.ToString(CultureInfo.InvariantCulture),
                 $"{member.FreeMilliCpu}m", $"{member.FreeMemory >> 20}Mi",

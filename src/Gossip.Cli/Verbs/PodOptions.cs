@@ -7,7 +7,8 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Which pod, and which of its containers, a verb is about.</summary>
 static class PodOptions
 {
-    public static Argument<string> Pod() => new("POD") { Description = "A pod or a service, such as web or deployment/web" };
+    public static Argument<string> Pod() =>
+        new("POD") { Description = "A pod or a service, such as web or deployment/web, or a host app's KIND/ID" };
 
     public static Task<PodTarget> FindAsync(
         NodeClient node, ParseResult parsed, string name, Option<string> ns, CancellationToken cancel) =>

@@ -73,7 +73,8 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
                 failure = $"{server.At} accepts no connection ({failed.Message.TrimEnd('.')})";
             }
         }
-        return new(SiteState.Failed, $"{failure}: check the port of {service}, and that its program listens on all addresses");
+        var advice = $"unless it is still starting, check the port of {service}, and that its program listens on all addresses";
+        return new(SiteState.Failed, $"{failure}: {advice}");
     }
 
     Obstacle? OfCertificate(string host, Site site)

@@ -29,6 +29,7 @@ static class GossipDocuments
         ["apiUrl"] = node.Member.Card.ApiUrl,
         ["witness"] = node.Member.IsWitness,
         ["guest"] = node.Member.IsGuest,
+        ["cordoned"] = node.Unschedulable,
         ["self"] = node.Member.Id == view.Self,
         ["pods"] = view.PodIndex.Placed.Count(pod => pod.Standing is { } standing && standing.Node == node.Member.Id),
         ["freeMilliCpu"] = node.Member.Capacity.Free.Cpu.Value,

@@ -91,7 +91,7 @@ sealed class VolumeMove(VolumeContext context, LocalVolume[] volumes, string tar
             await PassAsync(cancel);
             foreach (var copy in copies) await copy.Sender.EndAsync(cancel);
             foreach (var copy in copies) await copy.Channel.ReadAsync(cancel);
-            progress.Begin(MoveProgress.Committing, $"{target} as the owner");
+            progress.Begin(MoveProgress.Committing, $"the move to {target}");
             // Not cancelled: the pods must stay stopped until the outcome is known.
             await context.WriteAsync(new TransferClaims([.. volumes.Select(one => (one.Uid, one.Epoch))], target), CancellationToken.None);
             hasMoved = true;

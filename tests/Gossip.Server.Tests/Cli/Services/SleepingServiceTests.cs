@@ -123,6 +123,7 @@ public sealed class SleepingServiceTests : IDisposable
 
         var drain = await node.RunAsync("drain", first.Name);
 
+        Assert.Matches($@"(?m)^{first.Name} \* \(cordoned\) +Alive", await OkAsync(node, "members"));
         Assert.True(canWake == (drain.ExitCode == 0), drain.Error);
         Assert.Equal(!canWake, drain.Error.Contains("it is asleep, and no other node could run it; on other: "));
 
