@@ -40,7 +40,7 @@ static partial class ScoreKeys
         new($"{key}.*", Shape.Map) { Name = Names.Label },
         new($"{key}.*.type", Shape.Text, "Selects the component") { Required = true, Value = TypeName },
         new($"{key}.*.class", Shape.Text, "Selects the component") { Value = TypeName },
-        new($"{key}.*.id", Shape.Text, "[Shares](#sharing-an-instance) the instance") { Value = Names.Subdomain },
+        new($"{key}.*.id", Shape.Text, "[Shares](#sharing-a-resource) the instance") { Value = Names.Subdomain },
         new($"{key}.*.params", Shape.OpenMap, "The component's inputs. An unknown one is an error if it has `storageClass`"),
         new($"{key}.*.metadata", Shape.OpenMap, "Components read only params") { HasNoEffect = true },
     ];
