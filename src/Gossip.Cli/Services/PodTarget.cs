@@ -24,12 +24,16 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
         var home = @namespace ?? ObjectMeta.DefaultNamespace;
         var (word, name) = text.Split('/', 2) is [var prefix, var rest] ? (prefix, rest) : (null, text);
         var kind = word is null ? null : KindOf(word);
-        if (word is not null && kind is null) return await FindByIdAsync(node, word, name, cancel);
+        if (word is not null && kind is null)
+            return await FindByIdAsync(node, word, name, cancel)
+                ?? throw new CliFailure($"'{word}' is not a kind with pods, such as deployment, statefulset, daemonset, job or service, "
+                    + $"and no host app's pod of that kind has the id '{name}'", 2);
         if (kind is null or "Pod" && await MayBePodAsync(node, home, name, @namespace is not null, cancel)) return new(home, name, null);
 
         var reader = new WorkloadReader(node);
         var found = await SearchAsync(reader, [home], kind, name, cancel);
         if (found.Count == 0 && @namespace is null) found = await SearchAsync(reader, await reader.ScopesAsync(cancel), kind, name, cancel);
+        if (found.Count == 0 && word is not null && await FindByIdAsync(node, word, name, cancel) is { } started) return started;
         if (found.Count == 0)
             throw new CliFailure($"{ServedKinds.Of(kind ?? "Pod")!.Plural} \"{name}\" not found"
                 + $"{(kind is null ? ", and no service has that name" : "")}{(@namespace is null ? "" : $" in the namespace {home}")}. "
@@ -67,13 +71,11 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
             .OrderBy(pod => pod.IsEnding).ThenBy(pod => pod.IsReady).FirstOrDefault()?.Name
             ?? throw Service.NoPod($"{Service} has no pod");
 
-    static async Task<PodTarget> FindByIdAsync(NodeClient node, string kind, string id, CancellationToken cancel)
+    static async Task<PodTarget?> FindByIdAsync(NodeClient node, string kind, string id, CancellationToken cancel)
     {
         var name = PodIds.NameOf(kind, id);
         using var response = NameGrammar.IsDnsName(name.Name) ? await GetPodAsync(node, name.Namespace, name.Name, cancel) : null;
-        if (response is null or { StatusCode: HttpStatusCode.NotFound })
-            throw new CliFailure($"'{kind}' is not a kind with pods, such as deployment, statefulset, daemonset, job or service, "
-                + $"and no host app's pod of that kind has the id '{id}'", 2);
+        if (response is null or { StatusCode: HttpStatusCode.NotFound or HttpStatusCode.Forbidden }) return null;
         return new(name.Namespace, Workload.NameOf(await NodeClient.ReadAsync(response, cancel)), null);
     }
 

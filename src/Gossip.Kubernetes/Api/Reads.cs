@@ -78,7 +78,7 @@ static class Reads
         }
         // The items are rendered while they are sent. Only a list that fits the cache is held whole, to be compressed.
         var chosen = await call.Cluster.ShowAsync(form.Kind, all.Choose(candidates, choice), call.Gone);
-        if (DeletionWait.IsListOf(call, choice)) chosen = chosen.Where(shown => shown.Deletion.Length > 0);
+        if (DeletionWait.Is(call, choice)) chosen = chosen.Where(DeletionWait.Awaits);
         var kept = form.Form == AnswerForm.Json ? Whole(chosen) : null;
         var items = kept?.Select(json => (ReadOnlyMemory<byte>)json) ?? chosen.Select(shown => form.Item(shown, reader.Now));
         return new ApiAnswer(200, form.Head(metadata), form.ItemsField, items) { ContentType = form.ContentType, Kept = kept };

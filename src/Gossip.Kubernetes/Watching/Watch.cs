@@ -20,6 +20,7 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
 
     readonly PipeWriter body = call.Context.Response.BodyWriter;
     readonly string client = ClientOf(call);
+    readonly bool awaitsDeletion = DeletionWait.Is(call, choice);
     ulong begun, told;
     long marked = call.Cluster.Clock.GetTimestamp();
 
@@ -102,6 +103,7 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
                 if (change.TypeFor(choice) is not { } type) continue;
                 var hasLeft = type == "DELETED" && !change.IsEnd;
                 var stored = hasLeft ? change.LeftSelection(history.Kind) : change.After;
+                if (awaitsDeletion && !change.IsEnd && !DeletionWait.Awaits(stored)) continue;
                 var shown = await call.Cluster.ShowAsync(form.Kind, stored, ct);
                 var now = call.Cluster.Clock.GetUtcNow();
                 var isShared = !hasLeft && ReferenceEquals(shown, stored);

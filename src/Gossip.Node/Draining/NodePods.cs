@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gossip.Core.KindPods;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Survival;
@@ -16,7 +17,7 @@ namespace Gossip.Node.Draining;
 sealed record PlacedPod(
     string Uid, string Namespace, string Name, string SlotName, bool Stays, bool Leaves, bool IgnoresCordon, bool HasEmptyDir,
     bool HasReplacement, bool Ready = false, bool IsPinned = false, bool MustNotRepeat = false, string Owner = "",
-    string[]? Needs = null, string NextNode = "", string Phase = "");
+    string[]? Needs = null, string NextNode = "", string Phase = "", bool IsWarm = false);
 
 /// <summary>A sleeping workload that no other node could wake.</summary>
 sealed record StrandedSleeper(string Namespace, string Name, bool IsPinned, string Why);
@@ -76,6 +77,7 @@ sealed record NodePods(
             Ready: held.IsReady,
             IsPinned: pod.IsPinned,
             MustNotRepeat: pod.MustNotRepeat,
+            IsWarm: KindPod.IsWarm(pod.Template) && PodIds.Of(pod, view) is (_, ""),
             Owner: pod.Owner.ToString(),
             Needs: [.. needs.Select(owner => owner.ToString())],
             NextNode: NextNodeOf(pod, held, view),

@@ -142,6 +142,7 @@ sealed class PodDrain(IEvictions evictions, string node, DrainOptions options, D
     {
         if (pod.Leaves) Update(pod, "leaving", "");
         else if (dependent is not null) Update(pod, "waiting", $"{dependent} depends on it, and moves first");
+        else if (pod.IsWarm && !options.StopsFirst) Update(pod, "waiting", "its pool replaces it once another host has started a pod");
         else if (pod.MustNotRepeat && !StopsAtOnce(pod.IsPinned)) Update(pod, "failed", RunsOnce);
         else Evict(pod, cancel);
     }

@@ -39,6 +39,7 @@ sealed class Evacuations(ClusterView view)
     public string? WhyNotReplaced(PodView pod, string lost)
     {
         if (IsDaemon(pod)) return "a DaemonSet's pod belongs to its node, and no other node runs one";
+        if (pod.MustNotRepeat) return "it must not run a second time";
         if (!objections.TryGetValue(lost, out var found)) objections[lost] = found = Evacuate(lost);
         return found.GetValueOrDefault(pod.Id);
     }

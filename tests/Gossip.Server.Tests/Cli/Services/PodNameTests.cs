@@ -12,15 +12,15 @@ public sealed class PodNameTests
 {
     const string Pods = "api/v1/namespaces/default/pods", Spec = """{"containers": [{"name": "main", "image": "web"}]}""";
 
-    [Fact]
-    public async Task A_host_apps_pod_is_found_by_its_kind_and_id()
+    [Theory, InlineData("build"), InlineData("job")]
+    public async Task A_host_apps_pod_is_found_by_its_kind_and_id(string kind)
     {
         const string Id = "Team/42";
-        var name = PodIds.NameOf("build", Id).Name;
+        var name = PodIds.NameOf(kind, Id).Name;
         await using var node = await ServedNode.StartAsync();
         await SendAsync(node, HttpMethod.Post, Pods, $$"""{"metadata": {"name": "{{name}}"}, "spec": {{Spec}} }""");
 
-        Assert.Contains(name, (await node.RunAsync("why", $"build/{Id}")).Output);
+        Assert.Contains(name, (await node.RunAsync("why", $"{kind}/{Id}")).Output);
         Assert.Contains("no host app's pod of that kind has the id '43'", (await node.RunAsync("why", "build/43")).Error);
     }
 
@@ -48,6 +48,24 @@ public sealed class PodNameTests
         var list = await SendAsync(node, HttpMethod.Get, $"{Pods}?fieldSelector=metadata.name%3Ddb-0&resourceVersion=0");
 
         Assert.NotNull(Assert.Single(list["items"]!.AsArray()).Below("metadata", "deletionTimestamp"));
+    }
+
+    [Fact]
+    public async Task The_wait_after_a_deletion_gets_no_event_of_a_replacement_that_runs()
+    {
+        const string Named = $"{Pods}?fieldSelector=metadata.name%3Ddb-0&resourceVersion=";
+        await using var node = await ServedNode.StartAsync();
+        var version = (await SendAsync(node, HttpMethod.Get, $"{Named}0")).Below("metadata", "resourceVersion").AsText();
+        await SendAsync(node, HttpMethod.Post, Pods, $$"""{"metadata": {"name": "db-0", "finalizers": ["a.b/c"]}, "spec": {{Spec}} }""");
+        await SendAsync(node, HttpMethod.Delete, $"{Pods}/db-0");
+
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{Named}{version}&watch=true");
+        request.Headers.Add("Kubectl-Command", "kubectl delete");
+        using var watch = await node.Client.SendAsync(request, default, HttpCompletionOption.ResponseHeadersRead);
+        using var events = new StreamReader(await watch.Content.ReadAsStreamAsync());
+
+        var first = JsonNode.Parse((await events.ReadLineAsync().WaitAsync(TestTimeout.Hang))!);
+        Assert.NotNull(first.Below("object", "metadata", "deletionTimestamp"));
     }
 
     [Fact]

@@ -106,6 +106,7 @@ public sealed class SleepingServiceTests : IDisposable
         async Task<IEnumerable<string>> NodesAsync() => Assert.Single((await node.Node.LookAsync()).Sleepers.All).Nodes;
     }
 
+    [SystemTest]
     [Theory, InlineData("ssd", true), InlineData("hdd", false)]
     public async Task A_drain_checks_that_another_node_could_wake_it(string otherDisk, bool canWake)
     {

@@ -54,7 +54,8 @@ sealed record BegunRun(Uid Row, Uid Placement, AdmissionBirth Birth)
         if (placement.HasEnded || CauseIn(slot) is not { } cause) return placement;
         var (reason, message) = SplitCause(cause);
         var last = placement.Status.Containers.IsEmpty ? Started(placement, slot.Template) : placement.Status;
-        ImmutableArray<ContainerState> containers = [.. last.Containers.Select(Ended)];
+        var exitCode = PodOutcome.Of(slot)?.ExitCode;
+        ImmutableArray<ContainerState> containers = [.. last.Containers.Select(container => Ended(container, exitCode))];
         var status = last with { Phase = PodPhase.Failed, Ready = false, Draining = false, Containers = containers };
         return placement.With(status with { Reason = reason, Message = message });
     }
@@ -67,8 +68,11 @@ sealed record BegunRun(Uid Row, Uid Placement, AdmissionBirth Birth)
         return placement.Status with { StartedAt = at, Containers = [.. containers] };
     }
 
-    /// <summary>As the kubelet shows a container whose end it has not seen.</summary>
-    static ContainerState Ended(ContainerState container) => container.Stage == ContainerStage.Terminated
-        ? container
-        : new(container.Name, ContainerStage.Terminated, container.Restarts, container.Since, ExitOfKilled, PodReasons.StatusUnknown, "");
+    /// <summary>Without a recorded exit code, as the kubelet shows a container whose end it has not seen.</summary>
+    static ContainerState Ended(ContainerState container, int? exitCode)
+    {
+        if (container.Stage == ContainerStage.Terminated) return container;
+        var (code, reason) = exitCode is > 0 and { } known ? (known, PodReasons.Error) : (ExitOfKilled, PodReasons.StatusUnknown);
+        return new(container.Name, ContainerStage.Terminated, container.Restarts, container.Since, code, reason, "");
+    }
 }
